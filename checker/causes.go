@@ -40,15 +40,23 @@ func (c Cause) After(class string) Cause {
 }
 
 // Covers reports whether a fingerprint in a policy names a finding with a current fingerprint. That of a
-// cause without a class names the cause in every class.
+// cause without a class names the cause in every class, and the causes that were split off from it.
 func Covers(named, fingerprint string) bool {
 	isIt := func(c Cause) bool { return c.Fingerprint == fingerprint }
 	for _, c := range Causes() {
 		if c.hasFingerprint(named) {
-			return isIt(c) || slices.ContainsFunc(c.inEachClass(), isIt)
+			return isIt(c) || slices.ContainsFunc(c.inEachClass(), isIt) || slices.ContainsFunc(c.splitOff(), isIt)
 		}
 	}
 	return named == fingerprint
+}
+
+// splitOff returns the causes whose violations had the cause c in earlier releases.
+func (c Cause) splitOff() []Cause {
+	if c.Code != causeAckedMessageLost {
+		return nil
+	}
+	return []Cause{IdentifyCause(NoDataLoss, CauseDuplicateAckLost, "")}
 }
 
 // inEachClass returns the cause after each class of faults, if its violations can have one.

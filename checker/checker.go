@@ -99,6 +99,7 @@ func New(cfg Config) *Checker {
 	c.hazards = newHazards(c.run)
 	c.topics.calls = &c.calls
 	c.loss = noDataLoss{outages: &c.hazards.outages, drain: &c.drain, recoveries: &c.recoveries, ordering: &c.ordering, during: make([]int64, len(c.run.faults.kinds))}
+	c.hazards.replicas = &c.loss.replicas
 	c.producing.each = make([]windowSends, len(c.run.producers))
 	c.consuming.each = make([]windowStream, len(c.run.streams))
 	c.drain = drain{emptied: make([]bool, len(c.run.streams)), left: make([]string, len(c.run.streams)), work: make([]int64, len(c.run.streams))}

@@ -51,8 +51,9 @@ func (f *failovers) isLeader(broker int) bool {
 	return slices.Contains(slices.Sorted(maps.Values(f.leaders)), broker)
 }
 
-// led records that a broker leads a group.
-func (f *failovers) led(group, broker int) {
+// led records that a broker leads a group. counts is false if the read of the replicas may have asked
+// for the change, which then shows no failover.
+func (f *failovers) led(group, broker int, counts bool) {
 	if f.leaders == nil {
 		f.leaders = map[int]int{}
 	}
@@ -62,7 +63,7 @@ func (f *failovers) led(group, broker int) {
 		return
 	}
 	f.changedAt = f.run.now
-	if f.anyAck {
+	if f.anyAck && counts {
 		f.unserved++
 	}
 	if former < len(f.isolations) && f.isolations[former].reached {

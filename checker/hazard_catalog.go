@@ -79,7 +79,8 @@ func Hazards() []HazardEntry {
 		Name: HazardLeaseExpiry, Means: "an unanswered message is delivered again after its lease, with no fault in between", Finds: "a lease that never expires",
 		Example: "a channel with in_flight: 10 and forget: 5%",
 	}, {
-		Name: HazardReplicaRead, Means: "a backlog is read on every replica", Finds: "a follower that drops messages", cluster: true,
+		Name: HazardReplicaRead, Means: "a backlog is read on every replica", Finds: "a follower that drops messages",
+		Example: "the key phases.read_replicas: on", cluster: true,
 	}}
 }
 
@@ -110,6 +111,7 @@ type Hazard struct {
 	Count    int64  `json:"count,omitempty"`    // how often it occurred
 	Unserved int64  `json:"unserved,omitempty"` // for long-outage, the longest time in which no publish was acknowledged, in ns
 	Limit    string `json:"limit,omitempty"`    // why hazards: all does not require it: the world cannot produce it, or the system is documented not to survive it
+	Why      string `json:"why,omitempty"`      // for replica-read, why a run that tried to test it did not
 }
 
 // AddHazards returns the hazards of two sets of runs together. A hazard keeps its limit only if all
@@ -129,6 +131,10 @@ func AddHazards(a, b []Hazard) []Hazard {
 		total.Tested = total.Tested || h.Tested
 		total.Count += h.Count
 		total.Unserved = max(total.Unserved, h.Unserved)
+		total.Why = cmp.Or(total.Why, h.Why)
+		if total.Tested {
+			total.Why = ""
+		}
 		if h.Limit == "" {
 			total.Limit = ""
 		}

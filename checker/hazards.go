@@ -15,6 +15,7 @@ type hazards struct {
 	run       *run
 	outages   outages
 	failovers failovers
+	replicas  *replicaBacklog
 	holders   []holder // By the index of the consumer.
 
 	abandoned abandoned
@@ -82,7 +83,7 @@ func (h *hazards) note(e *history.Event) {
 	case history.NoteRestarted:
 		h.outages.restarted(h.run.brokers.of(e.Target))
 	case history.NoteLeads, history.NoteLeader:
-		h.failovers.led(e.Size, h.run.brokers.of(e.Target))
+		h.failovers.led(e.Size, h.run.brokers.of(e.Target), h.replicas.moving == nil)
 	case history.NoteInstance:
 		h.outages.sighted(e)
 	}
@@ -186,6 +187,9 @@ func (h *hazards) result(couldShowLoss, stranded, unavailable bool) []Hazard {
 				one.Count, one.Tested = 0, false
 			}
 		}
+		if entry.Name == HazardReplicaRead {
+			_, one.Why = h.replicas.evidence()
+		}
 		list = append(list, one)
 	}
 	return list
@@ -194,6 +198,7 @@ func (h *hazards) result(couldShowLoss, stranded, unavailable bool) []Hazard {
 // evidence returns how often each hazard has occurred.
 func (h *hazards) evidence(stranded bool) counts {
 	seen := counts{HazardLeaseExpiry: h.expired}
+	seen[HazardReplicaRead], _ = h.replicas.evidence()
 	h.failovers.count(seen)
 	abandoned, oldestMissing := h.abandoned, int64(never)
 	if stranded {

@@ -25,6 +25,12 @@ const (
 	causeChannelVanished     = "channel-vanished"
 )
 
+// Codes of no-data-loss that reports word differently.
+const (
+	CauseMissingOnReplica = "missing-on-replica" // A replica that is up to date lacks a message.
+	CauseDuplicateAckLost = "duplicate-ack-lost" // Every ack of a lost message said that it was already stored.
+)
+
 // CauseBatchTorn is the code for a batch of which a channel got only a part. It is the only
 // violation of no-data-loss that can concern a message that was never acked.
 const CauseBatchTorn = "batch-torn"
@@ -33,9 +39,9 @@ func declareNoDataLoss() declaration {
 	return declaration{
 		Entry: Entry{
 			Slug: NoDataLoss, Class: Safety,
-			Statement:  "on every channel, each acked message is delivered until it is finished, or is still stored; a channel gets all of an atomic batch or none of it",
+			Statement:  "on every channel, each acked message is delivered until it is finished, or is still stored; every up-to-date replica that is read has the unfinished ones; a channel gets all of an atomic batch or none of it",
 			Needs:      "the run must fully drain every channel, have a fault that took effect or an aborted transaction, and have an acked message in flight or stored during each kind of fault in the plan; a planned crash or power loss of a broker must meet a message that was acked before it, and that is delivered or read back after it",
-			Exemptions: "no fault justifies a lost message; a message may be missing only if an admin operation discarded it, if it expired under the topic's configured retention, or if its ephemeral channel had no consumer at the time",
+			Exemptions: "no fault justifies a lost message; a message may be missing only if an admin operation discarded it, if it expired under the topic's configured retention, or if its ephemeral channel had no consumer at the time; a replica may lack messages if a fault damaged or erased its broker's data",
 		},
 		causes: []Cause{
 			{NoDataLoss, causeMissingOnReadBack, "9fa31025", nil, "acked and consumed message missing when the topic was read back"},
@@ -44,6 +50,8 @@ func declareNoDataLoss() declaration {
 			{NoDataLoss, CauseBatchTorn, "756ea8ea", nil, "a channel received only part of a batch"},
 			{NoDataLoss, causeTopicVanished, "bae96755", nil, "a topic or stream no longer exists"},
 			{NoDataLoss, causeChannelVanished, "fda944a3", nil, "a channel, queue or consumer group no longer exists"},
+			{NoDataLoss, CauseMissingOnReplica, "7229a290", nil, "acked and unfinished message missing on a replica that is up to date"},
+			{NoDataLoss, CauseDuplicateAckLost, "6ec76438", nil, "message acked only as a duplicate, and neither delivered nor still stored"},
 		},
 		counters: []Counter{
 			{NoDataLoss, "messages-acked", "messages acked", "messages acked", "message acked"},
@@ -87,6 +95,8 @@ func declareNoDataLoss() declaration {
 // A corrupted delivery still counts as a delivery: it violates no-data-corruption instead.
 //
 // A channel must also get all of an atomic batch or none of it; see batches.go.
+//
+// A run may also read the backlog on each replica; see replica_backlog.go.
 type noDataLoss struct {
 	run *run
 	findings
@@ -103,6 +113,7 @@ type noDataLoss struct {
 	during      []int64 // Number of acked messages in flight or stored during each fault kind.
 
 	vanishings vanishings
+	replicas   replicaBacklog
 }
 
 // drainEvidence is the evidence that a channel has drained.
@@ -281,6 +292,7 @@ func (p *noDataLoss) result() rawResult {
 	if found.total == 0 { // Check for partly delivered batches only if no message was lost, since a loss may explain them.
 		p.tornBatches(&found)
 	}
+	p.replicas.addViolations(p.run, &found)
 	exposure["channels-proven-drained"] = drained
 	if slices.ContainsFunc(p.run.topics, func(t *topic) bool { return t.expiry != nil }) {
 		exposure["messages-expired-unread"], exposure["messages-expired"] = expiredUnread, p.expiredRead
@@ -344,12 +356,15 @@ func (p *noDataLoss) lost(s *stream, found *findings) (expired int64) {
 	}
 	for _, m := range absent[:max(0, len(absent)-left)] {
 		code, what := causeAckedMessageLost, "was never consumed on "+s.String()
-		if m.arrivals[s.slot].consumed {
-			code, what = causeRequeuedMessageLost,
-				"was consumed but never finished on "+s.String()
+		acked := "acked"
+		switch {
+		case m.arrivals[s.slot].consumed:
+			code, what = causeRequeuedMessageLost, "was consumed but never finished on "+s.String()
+		case m.duplicates == m.acked && len(m.positions) == 0: // If another channel got it, the ack was right.
+			code, acked = CauseDuplicateAckLost, "acked as a duplicate"
 		}
-		found.add(Violation{ID: m.String(), Channel: s.channel, T: since, Code: code, Detail: fmt.Sprintf("%s, sent at %s and acked at %s, %s and was not found stored there; %s at %s",
-			m, p.run.at(m.firstAttempt()), p.run.at(m.ackedAt), what, why, p.run.at(since))})
+		found.add(Violation{ID: m.String(), Channel: s.channel, T: since, Code: code, Detail: fmt.Sprintf("%s, sent at %s and %s at %s, %s and was not found stored there; %s at %s",
+			m, p.run.at(m.firstAttempt()), acked, p.run.at(m.ackedAt), what, why, p.run.at(since))})
 	}
 	return expired
 }

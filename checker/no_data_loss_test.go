@@ -31,3 +31,39 @@ func TestOnlyMessagesNotYetDueMayRemain(t *testing.T) {
 		}
 	}
 }
+
+func TestALossAfterOnlyDuplicateAcksHasItsOwnCause(t *testing.T) {
+	for lines, want := range map[string]string{
+		"200 p1 attempt 2; 201 p1 unknown 2; 202 p1 attempt 2; 203 p1 ack 2 what=duplicate;": CauseDuplicateAckLost,
+		"200 p1 attempt 2; 201 p1 unknown 2; 202 p1 attempt 2; 203 p1 ack 2;":                causeAckedMessageLost,
+	} {
+		list := hazardVerdict(t, hazardConfig(1), deliveredAtOnce+lines).property(t, NoDataLoss).Violations
+		if len(list) != 1 || list[0].Code != want {
+			t.Errorf("%s: got %+v, want one %s", lines, list, want)
+		}
+	}
+}
+
+func TestTheReleasedFingerprintsOfALossStillNameOneAfterADuplicateAck(t *testing.T) {
+	duplicate := IdentifyCause(NoDataLoss, CauseDuplicateAckLost, "").Fingerprint
+	for _, released := range []string{"2347772a", "139fe18d"} {
+		if !Covers(released, duplicate) {
+			t.Errorf("%s does not name %s", released, duplicate)
+		}
+	}
+	if Covers(duplicate, "2347772a") {
+		t.Error("the narrower cause names the wider one")
+	}
+}
+
+func TestTheTimeBeforeARestartOfTheClusterIsNoSlowBoot(t *testing.T) {
+	c := New(hazardConfig(3))
+	for _, e := range script("0 h phase boot\n60000 h rebooted defer=60000\n62000 h phase warm-up").events(t) {
+		if err := c.Observe(&e); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if c.run.boot != 2e9 {
+		t.Errorf("the boot took %d ns, want 2 s", c.run.boot)
+	}
+}

@@ -168,6 +168,10 @@ func (c *Checker) note(e *history.Event) error {
 		c.recordReadBack(e)
 	case history.NoteReadBack:
 		c.loss.readBack(c.run.topicNamed(e.Topic), e.T)
+	case history.NoteReplicasAsked, history.NoteReplicaHas, history.NoteReplicaRead, history.NoteReplicasDone:
+		return c.loss.replicas.note(c.run, e)
+	case history.NoteRebooted:
+		c.run.failedBoot = e.Defer
 	case history.NoteLeftOver:
 		c.leftOver(e)
 	case history.NoteLogged:

@@ -39,7 +39,7 @@ func (c *Checker) phase(e *history.Event) error {
 		return nil
 	case history.PhaseWarmUp:
 		if !c.cfg.Exact {
-			c.run.boot = e.T - c.run.origin - c.run.neighbourSetup
+			c.run.boot = e.T - c.run.origin - c.run.neighbourSetup - c.run.failedBoot
 		}
 	case history.PhaseBoot, history.PhaseHeal:
 	default:

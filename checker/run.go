@@ -17,6 +17,7 @@ type run struct {
 	now            int64 // time of the last event
 	boot           int64 // Duration of the target's first startup; 0 in simulated time.
 	neighbourSetup int64 // Time spent setting up the background clients. It does not count as broker startup time.
+	failedBoot     int64 // Time before the restart of a cluster that did not form. It does not count either.
 
 	forgottenKeys map[string]bool // IDs of the messages whose second copy was excused.
 

@@ -144,7 +144,11 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 		e.ID, e.Pos = longID(args[0]), position(args[1])
 	case "kept":
 		e.Topic, e.ID, e.Pos = testTopic, longID(args[0]), position(args[1])
-	case "read-back", "unreadable", "retention":
+	case "replica-has":
+		e.Topic, e.Target, e.ID = testTopic, args[0], longID(args[1])
+	case "replica-read":
+		e.Topic, e.Target = testTopic, args[0]
+	case "read-back", "unreadable", "retention", "replicas-asked", "replicas-done":
 		e.Topic = testTopic
 	case "phase":
 		e.Ev, e.What = history.Phase, args[0]
@@ -155,7 +159,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 		e.Try, err = strconv.Atoi(args[0])
 	case "exited", "crashed", "absent", "restarted", "ready", "starved", "memory", "storage", "changing", "added", "removed", "leads":
 		e.Target = args[0]
-	case "watched", "settled":
+	case "watched", "settled", "rebooted":
 	case "app", "app-started", "app-starved", "app-effect", "app-effect-name", "app-effect-gone", "app-read", "app-final", "app-unreadable", "app-caveat":
 	case "app-checked", "app-exited", "app-recovered", "app-stalled", "app-dependent", "app-trial", "app-struck", "app-clock", "app-wait-cut":
 	case "app-undecided", "app-closed", "app-promised", "app-backlog", "app-hung", "app-store", "app-handled", "app-untraced", "app-missed", "app-drained", "app-set-aside", "app-located", "app-overdue", "app-dead-letter":

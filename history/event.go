@@ -160,6 +160,7 @@ const (
 	NoteKept         = "kept"         // message ID was found at Pos when Topic was reread at the end of the run
 	NoteReadBack     = "read-back"    // Topic was reread to its end; one NoteKept event lists each of its messages
 	NoteUnreadable   = "unreadable"   // Topic could not be reread to its end after the run; Text says why
+	NoteRebooted     = "rebooted"     // the new cluster had not formed after Defer ns, so all brokers are killed and started once more; Text says why
 	NoteLeftOver     = "left-over"    // the work queue Topic still stores message ID at Pos after the drain, although it reports no backlog; Text says where
 	NoteVanished     = "vanished"     // after the drain, every broker says that Topic, or its Channel, no longer exists; Text is the evidence
 	NoteLogged       = "logged"       // Text is a line of Target's log that may explain the NoteVanished events that follow

@@ -155,6 +155,8 @@ func describeNote(e *history.Event) string {
 		return "still stored for channel " + e.Channel
 	case history.NoteLeftOver:
 		return "still in the work queue after the drain, position " + e.Pos
+	case history.NoteReplicaHas:
+		return "found on the replica of " + e.Target
 	case history.NoteKept:
 		return "found when the topic was read back, position " + e.Pos
 	case history.NoteReplayed:

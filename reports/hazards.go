@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,16 +54,24 @@ func (list Hazards) Gaps() (gaps []subject.Gap) {
 			continue
 		}
 		entry := checker.FindHazard(h.Name)
-		reason := "No run showed this situation: " + entry.Means + ". " + h.Limit
+		reason := "No run showed this situation: " + entry.Means + ". " + cmp.Or(h.Limit, whyUntested(h))
 		gaps = append(gaps, gap.New(gap.Hazard, h.Name, strings.TrimSpace(reason)).WithSwitch(waysToTest(h)))
 	}
 	return gaps
 }
 
-// waysToTest returns the advice for a hazard, or "" if its limit rules a test out.
+// whyUntested returns a sentence if a run has tried in vain to test a hazard, and otherwise "".
+func whyUntested(h checker.Hazard) string {
+	if h.Why == "" {
+		return ""
+	}
+	return "The hazard " + h.Name + " was not tested, because " + h.Why + "."
+}
+
+// waysToTest returns the advice for a hazard, or "" if its limit rules a test out or a run has tried one.
 func waysToTest(h checker.Hazard) string {
 	example := checker.FindHazard(h.Name).Example
-	if h.Limit != "" || example == "" {
+	if h.Limit != "" || h.Why != "" || example == "" {
 		return ""
 	}
 	return "use faults: hazards, or add " + example
@@ -93,16 +102,23 @@ func (list Hazards) Rows() (rows []HazardRow) {
 
 // Warnings returns a sentence if a cluster served nobody for longer than the recovery bound, in ns,
 // while only a minority of it was down. No property demands service then, unless the system promises it.
-func (list Hazards) Warnings(recovery int64) []string {
+// It also returns one for each hazard that a run has tried in vain to test.
+func (list Hazards) Warnings(recovery int64) (warnings []string) {
+	for _, h := range list {
+		if h.Why != "" {
+			warnings = append(warnings, whyUntested(h))
+		}
+	}
 	i := slices.IndexFunc(list, func(h checker.Hazard) bool { return h.Unserved > recovery })
 	if i < 0 {
-		return nil
+		return warnings
 	}
-	return []string{fmt.Sprintf("No publish was acknowledged for %s while a minority of the brokers was down, so there was no failover within the recovery bound of %s.",
-		format.Span(list[i].Unserved), format.Span(recovery))}
+	return append(warnings, fmt.Sprintf("No publish was acknowledged for %s while a minority of the brokers was down, so there was no failover within the recovery bound of %s.",
+		format.Span(list[i].Unserved), format.Span(recovery)))
 }
 
-// hazards returns the summary's line with the tested hazards, and its line with the others.
+// hazards returns the summary's line with the tested hazards, and its line with the others. A pass
+// also gets the key that reads the replicas, if nothing but that key was missing.
 func (s *summary) hazards() string {
 	list := Hazards(s.verdict.Hazards)
 	if len(list) == 0 || s.run.Outcome(s.verdict) == HarnessError {
@@ -111,6 +127,10 @@ func (s *summary) hazards() string {
 	text := labelled("hazards", list.Tested())
 	if untested := list.Untested(); untested != "" {
 		text += labelled("not tested", untested)
+	}
+	unasked := func(h checker.Hazard) bool { return h == checker.Hazard{Name: checker.HazardReplicaRead} }
+	if s.run.Outcome(s.verdict) == Passed && slices.ContainsFunc(list, unasked) {
+		text += labelled("hint", "The run has not tested whether every replica stores the backlog. Use --set phases.read_replicas=on.")
 	}
 	return text
 }

@@ -78,6 +78,8 @@ type Machine struct {
 	admin      administration
 	commands   commands
 	watchdog   watchdog
+	reboot     reboot
+	replicas   replicaReading
 	broken     bool // the host has reported the event Broken
 	abandoned  bool // the run has given up on a broker
 
@@ -108,6 +110,8 @@ func New(c Config) *Machine {
 	m.resizes, m.spareProgram = faults.Resizes(c.Plan.Faults), firstRelease(c.Plan.Target)
 	m.admin = administration{enabled: c.Administers, replicas: c.Plan.Target.Copies()}
 	m.undoesDirectories = c.UndoesDirectories
+	m.reboot.allowed = c.RealTime && !m.externalBrokers() && c.Plan.Target.Size() > 1
+	m.replicas = newReplicaReading(c.Plan)
 	m.waits.slowStarts = c.SlowStarts
 	m.adaptFaults(c)
 	m.hasFilePoints = slices.ContainsFunc(m.planned, faults.Fault.AtFilePoint)
@@ -143,11 +147,16 @@ func (m *Machine) timetable() []stage {
 	consumers, reading := m.startReaders, func() bool { return m.settled(faults.Consumer) }
 	producers, sending := all(faults.Producer)
 	pestleDeclares := func() bool { return !m.plan.Target.Adopted }
-	return []stage{
-		{phase: history.PhaseBoot, enter: func() { brokers(); m.startAll(faults.Service); m.boot = -m.activeTime() }, done: served},
+	boot := func() {
+		brokers()
+		m.startAll(faults.Service)
+		m.boot, m.reboot.began = -m.activeTime(), m.activeTime()
+	}
+	return slices.Concat([]stage{
+		{phase: history.PhaseBoot, enter: boot, done: m.rebooted},
 		{skip: pestleDeclares, done: m.startNextService},
 		{skip: pestleDeclares, done: func() bool { return false }, timeout: declareWithin},
-		{skip: m.plan.Target.Absent, enter: m.create, done: func() bool { return m.created }, timeout: createWithin + fillEach*m.plan.Workload.Neighbours.Backlog, onTimeout: m.createTimedOut},
+	}, m.createStages(), []stage{
 		{skip: func() bool { return late }, enter: consumers, done: reading},
 		{done: m.startNextService},
 		{enter: func() { producers(); m.scheduleLate() }, done: sending},
@@ -163,6 +172,8 @@ func (m *Machine) timetable() []stage {
 		}},
 		m.finalAudit(),
 		m.lastCheckStage(),
+		m.backlogStage(),
+		m.replicasStage(),
 		// A built-in client creates its channel when it subscribes. A client program relies on Pestle.
 		{
 			phase: history.PhaseDrain, skip: func() bool { return !late || !m.plan.HasClientProgram() },
@@ -176,7 +187,7 @@ func (m *Machine) timetable() []stage {
 		{phase: history.PhaseVerify, enter: func() { m.endAll(false) }, done: func() bool { return m.ended(false) }},
 		m.storesStage(),
 		{skip: m.externalBrokers, enter: func() { m.endAll(true) }, done: func() bool { return m.ended(true) }},
-	}
+	})
 }
 
 // Step processes an event and appends the resulting effects to fx. The time now must never
@@ -285,6 +296,8 @@ func (m *Machine) handleEvent(ev *Event) {
 		m.broken = true
 	case EffectsSettled:
 		m.effectsSettled(ev.Slow)
+	case ReplicasRead:
+		m.replicasRead(ev)
 	case Stood:
 		m.stalled += ev.For
 	case Touched, Imposed, Missed, Lifted:
@@ -319,6 +332,7 @@ func (m *Machine) Observe(now int64, e history.Event) {
 	if e.Ev == history.Note && e.What == history.NoteEffect {
 		m.countEffect(now, e.ID)
 	}
+	m.replicas.observe(&e)
 	if m.drain != nil {
 		m.drain.Observe(e)
 		if m.plan.Target.Absent() && m.phase == history.PhaseDrain && m.drain.Done() { // no status poll causes a step

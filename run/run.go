@@ -106,6 +106,8 @@ const (
 	// Calling says that the broker Process is about to make the file operation Text. The host holds
 	// it there until the faults at a file point that this step imposes are in force.
 	Calling
+
+	ReplicasRead // the replicas of the workload's topic are Replicas, or Text says why they are unknown
 )
 
 // Event is an observation that a host passes to Machine.Step.
@@ -120,6 +122,8 @@ type Event struct {
 	Text    string
 	Survey  history.Survey
 	Slow    bool // the status poll timed out or took long, so Survey may be incomplete or out of date
+
+	Replicas []Replica
 }
 
 // End describes how a process exited.
@@ -173,6 +177,10 @@ const (
 	// Instruct passes Command to a producer, or to the tracer of the application under test. Any
 	// response is a note in the history.
 	Instruct
+
+	Hold         // make the consumer Process leave its further deliveries unanswered
+	Release      // make the consumer Process finish those deliveries
+	ReadReplicas // read each replica of the workload's topic and its Channels -> ReplicasRead
 )
 
 // Effect is a command that the machine gives to its host.

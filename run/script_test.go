@@ -17,7 +17,7 @@ import (
 //
 //	ready broker-1            exited broker-1 killed|stopped|ended|crashed
 //	touched 1 broker-1 [x]    imposed 1, missed 1, lifted 1
-//	created, operated, joined broker-4, accepted 1, reconfigured 1, declined 1
+//	created, operated, replicas, joined broker-4, accepted 1, reconfigured 1, declined 1
 //	survey broker-2 0 [x]     the leader, the backlog, a lagging broker
 //	acks 3, began consumer-1, sentinel, consumed     history lines
 //	calling broker-1 read a   a file operation
@@ -112,6 +112,8 @@ func eventOf(text string, now int64) (ev Event, lines []history.Event) {
 		ev = Event{Kind: map[string]EventKind{"accepted": Accepted, "reconfigured": Reconfigured, "declined": Declined}[words[0]], Ref: n}
 	case "created", "operated":
 		ev = Event{Kind: map[string]EventKind{"created": Created, "operated": Operated}[words[0]]}
+	case "replicas":
+		ev = Event{Kind: ReplicasRead}
 	case "calling":
 		ev = Event{Kind: Calling, Process: words[1], Text: words[2] + " " + words[3]}
 	case "joined":
@@ -172,8 +174,10 @@ func words(e *Effect) string {
 		return strings.TrimSpace("start " + e.Process + " " + e.Program)
 	case Hush:
 		return fmt.Sprintf("hush %s until %d", e.Process, e.Until/millisecond)
+	case ReadReplicas:
+		return "read replicas " + strings.Join(e.Channels, " ")
 	case Grant:
 		return fmt.Sprintf("grant until %d", e.Until/millisecond)
 	}
-	return strings.TrimSpace(map[EffectKind]string{Stop: "stop", Kill: "kill", Drain: "drain", Look: "look", Done: "done"}[e.Kind] + " " + e.Process + e.Text)
+	return strings.TrimSpace(map[EffectKind]string{Stop: "stop", Kill: "kill", Drain: "drain", Hold: "hold", Release: "release", Look: "look", Done: "done"}[e.Kind] + " " + e.Process + e.Text)
 }

@@ -28,6 +28,7 @@ type process struct {
 	member      bool   // in the cluster; false for a new broker that has not joined and for a replaced or wiped one
 	givenUp     bool   // the run no longer waits for the broker to come back
 	caughtUp    bool   // the broker was wiped, and an audit has since found its replicas up to date
+	rebooting   bool   // restartCluster has killed the broker, and it has not been started again
 	diskDamaged bool   // the disk may have lost acknowledged data, so the broker may exclude itself from the cluster
 	retired     bool   // the process will not be started again
 	lagPolls    int    // consecutive status polls in which the broker lagged behind the others
@@ -69,10 +70,10 @@ func (m *Machine) process(name string) *process {
 func (m *Machine) start(p *process) {
 	p.incarnations++
 	p.running, p.ready, p.asked, p.restartAt, p.since = true, false, false, never, m.activeTime()
-	if p.incarnations > 1 && p.Role == faults.Broker {
+	if p.incarnations > 1 && p.Role == faults.Broker && !p.rebooting { // a cluster that never formed has nothing to recover
 		m.note(history.NoteRestarted, p, "")
 	}
-	p.runs, p.overdue = p.program, false
+	p.runs, p.overdue, p.rebooting = p.program, false, false
 	p.hindered = slices.ContainsFunc(m.actions, func(a *action) bool { return a.on == p && !a.spec.Ends })
 	traced := m.watchStart(p)
 	m.do(Effect{Kind: Start, Process: p.Name, Program: p.program, Traced: traced})
@@ -276,6 +277,9 @@ func (m *Machine) supervise(p *process) {
 	case !p.ready && !p.retired && (p.overdue && len(m.actions) == 0 || m.timedOut(p.since, readyWithin)):
 		if p.Role != faults.Broker {
 			m.fail(p.Name + " did not start in time")
+			return
+		}
+		if m.restartCluster(p.Name + " did not become ready") {
 			return
 		}
 		m.leaveOut(p, "it did not become ready in time")

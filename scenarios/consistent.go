@@ -26,6 +26,7 @@ func (s Scenario) checkConsistency() error {
 		s.checkWorkload(),
 		s.checkGroups(),
 		s.checkPhases(),
+		s.checkReadReplicas(),
 		s.checkRequirements(),
 		s.checkFaultsForAllSizes(),
 		s.checkWorlds(),

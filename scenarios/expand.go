@@ -87,6 +87,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	}
 	s.addStandard(&p)
 	s.addFiles(&p)
+	s.addReplicaRead(&p)
 	p.Omissions = append(slices.Clip(p.Omissions), p.Workload.Application.relaxedPromises()...)
 	if err := p.Supported(); err != nil {
 		return Plan{}, fmt.Errorf("%s: seed %d: %w", s.file.Where[""], seed, err)

@@ -44,7 +44,7 @@ func kindsOnBrokers(p Plan) string {
 
 func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 	const (
-		ofDisk   = "cluster-power-loss directory-loss power-loss replica-read sync-error write-error"
+		ofDisk   = "cluster-power-loss directory-loss power-loss sync-error write-error"
 		existing = "target: {kind: redis, running: [{address: '127.0.0.1:1'%s}]}"
 	)
 	for _, c := range []struct {
@@ -52,16 +52,16 @@ func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 		root              bool
 		kinds, limited    string
 	}{
-		{"a simulated cluster", "target: {nodes: 3}", WorldSim, false, "disk-full disk-write-short fsync-error kill partition power-loss", "replica-read"},
-		{"one real node", "", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", "replica-read"},
-		{"an unsafe setting gets the same faults", "target: {durability: memory}", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", "replica-read"},
-		{"no root", "target: {nodes: 3}", WorldProcess, false, "kill", "cluster-power-loss directory-loss partition power-loss replica-read sync-error write-error"},
+		{"a simulated cluster", "target: {nodes: 3}", WorldSim, false, "disk-full disk-write-short fsync-error kill partition power-loss", ""},
+		{"one real node", "", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", ""},
+		{"an unsafe setting gets the same faults", "target: {durability: memory}", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", ""},
+		{"no root", "target: {nodes: 3}", WorldProcess, false, "kill", "cluster-power-loss directory-loss partition power-loss sync-error write-error"},
 		{"another system in Docker", "target: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, true, "kill partition", ofDisk},
 		{
 			"the same with power losses", "compose: {allow: [power-loss]}\ntarget: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, false,
-			"kill partition power-loss", "directory-loss replica-read sync-error write-error",
+			"kill partition power-loss", "directory-loss sync-error write-error",
 		},
-		{"a system that relies on its replicas", "target: {kind: kafka, nodes: 3}", WorldProcess, true, "disk-full disk-write-short kill partition power-loss", "cluster-power-loss directory-loss replica-read sync-error"},
+		{"a system that relies on its replicas", "target: {kind: kafka, nodes: 3}", WorldProcess, true, "disk-full disk-write-short kill partition power-loss", "cluster-power-loss directory-loss sync-error"},
 		{"a system with known defects", "target: {kind: beanstalkd}", WorldProcess, true, "kill power-loss", "directory-loss replica-read sync-error write-error"},
 		{"a system file that lists them", "target: {file: ../docs/examples/beanstalkd/system.yaml}", WorldProcess, true, "kill power-loss", "directory-loss replica-read sync-error write-error"},
 		{"an existing cluster with commands", strings.Replace(existing, "%s", ", kill: [a], start: [b]", 1), WorldProcess, false, "kill", ""},
@@ -73,7 +73,7 @@ func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 				t.Errorf("the brokers get %q, want %q", got, c.kinds)
 			}
 			limits := plan.HazardScope(c.world).Limits
-			if got := strings.Join(slices.Sorted(maps.Keys(limits)), " "); c.limited != "" && got != c.limited {
+			if got := strings.Join(slices.Sorted(maps.Keys(limits)), " "); !plan.Target.Existing() && got != c.limited {
 				t.Errorf("limited: %q, want %q", got, c.limited)
 			}
 			if why := limits[checker.HazardNodeCrash]; why != "" {

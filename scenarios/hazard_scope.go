@@ -29,8 +29,13 @@ func (p Plan) HazardScope(world string) checker.HazardScope {
 			}
 		}
 	}
-	limit("Pestle cannot read a backlog on each replica.", checker.HazardReplicaRead)
+	if why := whyNoReplicaRead(t, p.Workload); why != "" {
+		limit("The backlog cannot be read on each replica: "+why+".", checker.HazardReplicaRead)
+	}
 	if worlds.IsSimulated(world) { // it has every fault, and only Pestle's own broker
+		if !p.Phases.ReadReplicas && t.Size() > 1 {
+			limit("The scenario does not set phases.read_replicas, and the simulator compares the brokers' states itself.", checker.HazardReplicaRead)
+		}
 		return scope
 	}
 	scope.Independent = isIndependent(t)

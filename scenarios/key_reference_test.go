@@ -47,7 +47,7 @@ var keyReaders = []keyReader{
 		suffix: " for brokers",
 		paths: strings.Fields(`baseline control general mix files features application.builtin target.file target.durability target.settings
 			target.draw target.existing_topic target.address target.http target.disk workload.delivery workload.consume workload.discovery
-			workload.client workload.payload workload.defer workload.channels workload.values workload.topics workload.topics_with`),
+			workload.client workload.payload workload.defer workload.channels workload.values workload.topics workload.topics_with phases.read_replicas`),
 	},
 	forOwnBroker: {
 		title:  "Keys for Pestle's broker only",

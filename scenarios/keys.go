@@ -193,7 +193,7 @@ func workloadKeys() []form.Key {
 }
 
 func phaseKeys() []form.Key {
-	return []form.Key{
+	return append([]form.Key{
 		{Path: "phases", Shape: form.Map, About: "The lengths of the run's phases."},
 		{Path: "phases.warm_up", Shape: form.Map, About: "The warm-up phase, in which the workload runs before the first fault."},
 		{Path: "phases.warm_up.acks", To: "phases.warm_up_acks", Shape: form.Number, Lo: 0, Hi: maxWarmUpAcks, Default: "100", About: "The number of messages that must be acknowledged before the chaos phase begins."},
@@ -204,7 +204,7 @@ func phaseKeys() []form.Key {
 		{Path: "phases.quiet.for", Shape: form.Duration, Lo: minQuiet, Hi: maxChaos, Default: "12s", About: "The length of a quiet window (a period without faults). A window that would end after the chaos phase is left out."},
 		{Path: "phases.recovery", To: "phases.recovery", Shape: form.Duration, Lo: minRecovery, Hi: maxRecovery, About: "The time limit of the progress checks: during a quiet window (a period without faults), the system is expected to acknowledge a send and deliver a message within this time. The default is 8s (40s with compose or target.image), or two thirds of the window if that is shorter. With those keys and none of chaos, quiet and recovery, the chaos phase lasts 90s, its last 44s are quiet, and this limit is 40s."},
 		{Path: "phases.drain", To: "phases.drain_within", Shape: form.Duration, Lo: minDrain, Hi: maxDrain, Default: "1m", About: "The time limit for the backlog to reach zero after all faults are healed. A missing effect of an application is then awaited for the same time."},
-	}
+	}, readReplicasKeys()...)
 }
 
 func featureKeys() []form.Key {

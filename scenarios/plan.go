@@ -185,6 +185,8 @@ type Phases struct {
 	// Producers send only one message in it, halfway through. The brokers are also left
 	// idle for this long after the drain.
 	Silence int64 `json:"silence,omitempty"`
+
+	ReadReplicas bool `json:"read_replicas,omitempty"` // A backlog is left and read on each replica before the drain.
 }
 
 // Quiet is a window without faults. Its times are relative to the start of chaos.

@@ -223,6 +223,9 @@ func (p Plan) unsupported() string {
 	if r, one := t.OneChannel(); one && len(p.Workload.channels()) > 1 {
 		return fmt.Sprintf("several channels cannot be used with %s: %s", r.With, r.Why)
 	}
+	if why := whyNoReplicaRead(t, p.Workload); why != "" && p.Phases.ReadReplicas {
+		return "phases.read_replicas is set, but " + why
+	}
 	for _, need := range p.workloadNeeds() {
 		if r, refused := t.Refuses(client, need.capability); refused {
 			return fmt.Sprintf("%s cannot be used with %s: %s", need.field, r.With, r.Why)

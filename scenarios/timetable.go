@@ -172,6 +172,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 	if p.Standard != nil {
 		chaos = "until the last fault"
 	}
+	if ph.ReadReplicas {
+		chaos += ", a read of each replica"
+	}
 	fmt.Fprintf(b, "phases    warm-up %d acks within %s, chaos %s, drain within %s\n",
 		ph.WarmUpAcks, form.FormatDuration(ph.WarmUpWithin), chaos, form.FormatDuration(ph.DrainWithin))
 }

@@ -122,6 +122,10 @@ func (c *client) handle(now int64, in *input) {
 		c.stepNext(now)
 	case evSilence:
 		c.report(now, workload.Event{Kind: workload.EvSilence, Until: int64(in.event.A)})
+	case evHold:
+		c.report(now, workload.Event{Kind: workload.EvHold})
+	case evRelease:
+		c.report(now, workload.Event{Kind: workload.EvRelease})
 	case evDrain:
 		c.report(now, workload.Event{Kind: workload.EvDrain})
 	}

@@ -31,6 +31,8 @@ type host struct {
 	active        []faults.Fault // faults with a duration that are currently injected
 	lastAdminOp   int64          // time of the last admin operation; 0 if none
 
+	replicaReading *replicaReading // nil unless the replicas are being read
+
 	// drainsUnderFaults is true once a broker was asked to give up leadership while faults
 	// may be active, as in a rolling restart. The request can be executed late, so the
 	// simulator no longer knows which brokers may lead.
@@ -46,6 +48,7 @@ const (
 	evAdminTask                   // poll admin task A
 	evStatistics                  // request statistics from the brokers
 	evStates                      // compare the brokers' replicated states
+	evReplicas                    // poll the read of the replicas
 )
 
 // runToEnd executes the whole run.
@@ -118,6 +121,12 @@ func (w *world) execute(now int64, e *run.Effect) {
 		p.post(now+w.harness.Between(minCallLatency, maxCallLatency), evSilence, uint64(e.Until))
 	case run.Drain:
 		p.post(now+w.harness.Between(minCallLatency, maxCallLatency), evDrain, 0)
+	case run.Hold:
+		p.post(now+minCallLatency, evHold, 0)
+	case run.Release:
+		p.post(now+maxCallLatency, evRelease, 0)
+	case run.ReadReplicas:
+		w.readReplicas(now, e.Channels)
 	case run.Impose:
 		w.injectFault(now, e.Fault)
 	case run.Lift:
@@ -177,11 +186,14 @@ func (w *world) handleHostEvent(now int64, kind uint8, a, b uint64) {
 		}
 	case evReply:
 		w.handleReply(now, w.requests[a])
+		w.replicaAnswered(now, int(a), w.requests[a].reply)
 		w.forgetRequest(a)
 	case evAdminTask:
 		w.pollTask(now, a)
 	case evStatistics:
 		w.requestStatistics(now)
+	case evReplicas:
+		w.pollReplica(now)
 	case evStates:
 		w.compareStates(now)
 	}

@@ -88,6 +88,8 @@ const (
 	evSilence   // a producer must start no new publishes until time A
 	evDrain     // a producer must send its last message and stop publishing
 	evCPUDone   // the slowed CPU finishes the oldest input in the inbox; A identifies the slowdown
+	evHold      // a consumer must leave its further deliveries unanswered
+	evRelease   // a consumer must finish those deliveries
 )
 
 const never = int64(1<<63 - 1)

@@ -105,6 +105,10 @@ func (c *Consumer) Step(now int64, e Event, fx *Effects) {
 		if !e.Answerable {
 			c.dropHeld(e.Target)
 		}
+	case EvHold:
+		c.holding = true
+	case EvRelease:
+		c.release(now)
 	case EvStop:
 		c.done = true
 		c.recorder.note(now, history.NoteStopped, history.Event{}, fx)
@@ -159,6 +163,8 @@ func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
 		c.forgotTwice, c.forgetAgain, again = "", now, false
 	}
 	switch {
+	case c.holding:
+		c.held = append(c.held, heldDelivery{token: d.Token, line: line, until: forever})
 	case line.ID == c.forgetNext:
 		c.forgetNext, c.forgotTwice = "", line.ID
 		c.forget(now, line, d.Token, fx)

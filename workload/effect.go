@@ -37,6 +37,9 @@ const (
 	EvFirstCopy  // producer: send one new message, and act as if its response were late
 	EvSecondCopy // producer: send those messages again, and then take their responses
 	EvSkip       // producer: give up the next Count messages without sending them
+
+	EvHold    // consumer: record further deliveries, but answer none of them before EvRelease
+	EvRelease // consumer: finish those deliveries, and answer the next ones as usual
 )
 
 // Event is an input to a Producer or Consumer.

@@ -18,6 +18,8 @@ type work struct {
 	rng  *random.Stream // PRNG, seeded differently after each restart
 	held []heldDelivery
 
+	holding bool // between EvHold and EvRelease
+
 	touchAgain int64 // earliest time to hold another delivery for longer than the message timeout
 	readyAt    int64 // time of the next change of the RDY count
 	ready      int64 // current RDY count
@@ -85,6 +87,16 @@ func (w *work) holdPastLease(now, lease int64, line history.Event, token uint64)
 	k.touch = until - w.rng.Between(1, lease/20)
 	w.held = append(w.held, k)
 	return until
+}
+
+// release makes the deliveries due that have been held since EvHold.
+func (w *work) release(now int64) {
+	w.holding = false
+	for i := range w.held {
+		if w.held[i].until == forever {
+			w.held[i].until = now
+		}
+	}
 }
 
 // dropHeld discards the unanswered deliveries from the named broker after the connection to

@@ -191,3 +191,33 @@ func TestHangUps(t *testing.T) {
 		t.Errorf("%d connections end, and %d deliveries are confirmed", n, finished)
 	}
 }
+
+func TestAHeldConsumerAnswersOnlyAfterItsRelease(t *testing.T) {
+	c, err := NewConsumer(consumerConfig(), Resume{Incarnation: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	delivery := func(n uint64) Event {
+		body, _ := Message{ID: ID{1, n}, Topic: "orders"}.Encode()
+		return Event{Kind: EvDelivery, Delivery: Delivery{Token: n, Position: "01", Attempts: 1, Body: body}}
+	}
+	for i, step := range []struct {
+		event    Event
+		finishes []uint64
+	}{
+		{Event{Kind: EvStart}, nil}, {Event{Kind: EvHold}, nil}, {delivery(1), nil}, {delivery(2), nil}, {Event{Kind: EvTimer}, nil},
+		{Event{Kind: EvRelease}, []uint64{1, 2}}, {delivery(3), []uint64{3}},
+	} {
+		var fx Effects
+		c.Step(int64(i)*60_000*ms, step.event, &fx)
+		var finishes []uint64
+		for _, e := range fx.List {
+			if e.Kind == FxFinish {
+				finishes = append(finishes, e.Token)
+			}
+		}
+		if !slices.Equal(finishes, step.finishes) {
+			t.Errorf("step %d finishes %v, want %v", i, finishes, step.finishes)
+		}
+	}
+}

@@ -28,6 +28,7 @@
 //   - "twice": a producer sends one new message twice.
 //   - "first-copy": a producer sends one new message, which "second-copy" sends again.
 //   - "skip N": a producer gives up its next N messages without sending them.
+//   - "hold": a consumer answers no further delivery until "release".
 //   - "drain": send no new messages, resolve the pending ones, publish the sentinel and
 //     keep running. A consumer just continues.
 //   - "quit": shut down gracefully, as on SIGTERM.
@@ -213,12 +214,16 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 				pending = append(pending, workload.Event{Kind: workload.EvFirstCopy})
 			case "second-copy":
 				pending = append(pending, workload.Event{Kind: workload.EvSecondCopy})
+			case "hold":
+				pending = append(pending, workload.Event{Kind: workload.EvHold})
+			case "release":
+				pending = append(pending, workload.Event{Kind: workload.EvRelease})
 			case "drain":
 				pending = append(pending, workload.Event{Kind: workload.EvDrain})
 			case "quit":
 				c.Stop()
 			default:
-				return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, skip, malformed, twice, first-copy, second-copy, drain or quit", command)
+				return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, skip, malformed, twice, first-copy, second-copy, hold, release, drain or quit", command)
 			}
 		case err := <-problems:
 			return err

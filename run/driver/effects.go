@@ -82,6 +82,12 @@ func (l *runner) execute(e *run.Effect) {
 		l.check(l.Host.Tell(e.Process, "hush "+strconv.FormatInt(e.Until, 10)))
 	case run.Drain:
 		l.check(l.Host.Tell(e.Process, "drain"))
+	case run.Hold:
+		l.check(l.Host.Tell(e.Process, "hold"))
+	case run.Release:
+		l.check(l.Host.Tell(e.Process, "release"))
+	case run.ReadReplicas:
+		go l.readReplicas(l.cluster.Members(), e.Channels)
 	case run.Impose:
 		l.inject(e.Fault)
 	case run.Lift:

@@ -17,6 +17,7 @@ import (
 type firstStart struct {
 	ready     map[string]bool       // the brokers that have been ready
 	createErr atomic.Pointer[error] // why the latest attempt to create a topic or channel failed
+	rebooted  bool                  // the brokers have been started a second time
 	refusal   string                // why the latest send was not acked
 }
 
@@ -26,6 +27,9 @@ func (l *runner) checkSetup(e history.Event) error {
 	f := &l.firstStart
 	if e.Ev == history.Phase && e.What == history.PhaseDrain && f.refusal != "" && !l.machine.WarmedUp() && l.machine.Progress().Acks == 0 && !l.Plan.HasClientProgram() {
 		return l.setupError("it accepted no message in the warm-up: " + f.refusal)
+	}
+	if e.Ev == history.Note && e.What == history.NoteRebooted {
+		f.ready, f.rebooted = nil, true
 	}
 	if e.Ev != history.Note || l.node(e.Target).Name == "" || l.booted {
 		return nil
@@ -42,6 +46,9 @@ func (l *runner) checkSetup(e history.Event) error {
 		}
 	case history.NoteAbsent:
 		cause := e.Target + strings.TrimPrefix(e.Text, "it")
+		if f.rebooted {
+			cause += ", even after a restart of all brokers"
+		}
 		if err := f.createErr.Load(); err != nil {
 			cause += ": " + (*err).Error()
 		}

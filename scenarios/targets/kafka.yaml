@@ -55,6 +55,7 @@ phases:
   quiet: {every: 10m, for: 20s}
   recovery: 15s
   drain: 1m
+  read_replicas: on
 
 features: {batches: 70%, huge-messages: 40%}
 

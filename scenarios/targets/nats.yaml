@@ -49,6 +49,7 @@ phases:
   # partition the kernel takes a few more seconds to retransmit.
   recovery: 20s
   drain: 1m
+  read_replicas: on
 
 features: {work: 50%, touches: 30%, absent-consumers: 30%, large-messages: 20%, huge-messages: 60%}
 

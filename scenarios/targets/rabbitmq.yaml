@@ -25,6 +25,7 @@ phases:
   quiet: {every: 90s, for: 28s}
   recovery: 25s
   drain: 2m
+  read_replicas: on
 
 features: {work: 50%, huge-messages: 40%}
 few: {groups: 2}

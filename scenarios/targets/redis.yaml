@@ -25,6 +25,8 @@ phases:
   quiet: {every: 60s, for: 8s}
   recovery: 5s
   drain: 1m
+  # It takes effect with --set target.nodes=3.
+  read_replicas: on
 
 features: {work: 50%, touches: 30%, huge-messages: 40%}
 few: {groups: 1}

@@ -14,9 +14,9 @@ import (
 const (
 	stalled     = " producer-progress consumer-progress drain/backlog-not-drained "
 	notReady    = " comes-back/broker-absent comes-back/broker-not-ready "
-	lost        = " no-data-loss/acked-message-lost no-data-loss/requeued-message-lost no-data-loss/missing-on-read-back "
-	lostInTopic = " each-topic/topic-message-lost each-topic/topic-replica-lacks-message each-topic/topic-message-undelivered "
+	lost        = " no-data-loss/acked-message-lost no-data-loss/requeued-message-lost no-data-loss/missing-on-read-back no-data-loss/duplicate-ack-lost no-data-loss/missing-on-replica "
 	lostValues  = " last-value/value-lost last-value/value-stale last-value/deleted-key-present last-value/values-differ "
+	lostInTopic = " each-topic/topic-message-lost each-topic/topic-replica-lacks-message each-topic/topic-message-undelivered "
 )
 
 const (

@@ -1,0 +1,170 @@
+package checker
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/history"
+)
+
+// replicaBacklog checks, for no-data-loss, that each current replica stores the backlog.
+//
+// A replica must have every message that was acked before the read began, and that a channel had
+// not finished when it ended. It may have others. Retention excuses a message, and damage to stored
+// data excuses the broker that it hit.
+type replicaBacklog struct {
+	topic   *topic // nil unless a read has begun
+	askedAt int64
+	moving  *excuse // Open while the read may move leaders.
+
+	found   map[messageID]bool // The messages of the replica whose notes are in progress.
+	anyHas  map[messageID]bool
+	lacks   []lack
+	excused findings
+
+	read     int64    // Number of replicas that were read.
+	nodes    []string // The brokers that have a replica.
+	owing    []string // Those of nodes that had to store a message.
+	why      string   // A clause that says why not every replica was judged, or "".
+	complete bool     // The read has ended.
+}
+
+// lack is a message that a replica does not store.
+type lack struct {
+	*message
+	broker, replica, channel string
+	at                       int64
+}
+
+// note handles the notes of a read.
+func (b *replicaBacklog) note(r *run, e *history.Event) error {
+	if e.What == history.NoteReplicasAsked {
+		if b.topic != nil {
+			return errors.New("the replicas are read only once")
+		}
+		b.topic, b.askedAt = r.topicNamed(e.Topic), e.T
+		b.found, b.anyHas = map[messageID]bool{}, map[messageID]bool{}
+		if e.Text == history.MovesLeaders {
+			b.moving = r.onBrokers.of(anyBroker).open(disruptiveCall, e.T)
+		}
+		return nil
+	}
+	if b.topic == nil || b.complete {
+		return errors.New("no read of the replicas is in progress")
+	}
+	switch e.What {
+	case history.NoteReplicaHas:
+		if by, counter := r.sender(e.ID); by != nil {
+			id := messageID{by, counter}
+			b.found[id], b.anyHas[id] = true, true
+		}
+	case history.NoteReplicaRead:
+		b.checkReplica(r, e)
+		clear(b.found)
+	case history.NoteReplicasDone:
+		b.moving.end(e.T)
+		b.complete = true
+		b.why = cmp.Or(strings.Clone(e.Text), b.why)
+	}
+	return nil
+}
+
+// checkReplica compares the messages that were found on a replica with the backlog.
+func (b *replicaBacklog) checkReplica(r *run, e *history.Event) {
+	broker, channel, replica := strings.Clone(e.Target), strings.Clone(e.Channel), describeReplica(e)
+	if e.Text != "" {
+		b.why = cmp.Or(b.why, replica+" was not read: "+e.Text)
+		return
+	}
+	b.read++
+	b.nodes = withName(b.nodes, broker)
+	damage := r.onBrokers.since(r.brokers.of(broker), r.origin, dataDamaged)
+	for m := r.waiting.first; m != nil; m = m.next {
+		if !b.owes(m, channel, e.Pos) {
+			continue
+		}
+		switch {
+		case b.found[m.messageID]:
+			b.owing = withName(b.owing, broker)
+		case r.mayHaveExpired(m.topic, m.firstAttempt(), e.T):
+			b.excused.excuse(retentionLimit)
+		case b.excused.excuse(damage):
+			b.why = cmp.Or(b.why, replica+" lacks messages, but a fault had damaged or erased that broker's data")
+		default:
+			b.owing = withName(b.owing, broker)
+			b.lacks = append(b.lacks, lack{m, broker, replica, channel, e.T})
+		}
+	}
+}
+
+func withName(names []string, name string) []string {
+	if slices.Contains(names, name) {
+		return names
+	}
+	return append(names, name)
+}
+
+func describeReplica(e *history.Event) string {
+	of := "topic " + e.Topic
+	if e.Channel != "" {
+		of = "channel " + e.Topic + "/" + e.Channel
+	}
+	if e.Pos != "" {
+		of = "partition " + e.Pos + " of " + of
+	}
+	return "the replica of " + of + " on " + e.Target
+}
+
+// owes reports whether the replicas of a channel and a partition must store m. "" stands for all.
+func (b *replicaBacklog) owes(m *message, channel, partition string) bool {
+	if m.topic != b.topic || m.reopened || m.ackedLast >= b.askedAt {
+		return false
+	}
+	if partition != "" && !strings.HasPrefix(m.ackedPos, partition+"/") {
+		return false
+	}
+	return slices.ContainsFunc(m.topic.streams, func(s *stream) bool {
+		return (channel == "" || s.channel == channel) && !s.ephemeral && m.arrivals[s.slot].expected()
+	})
+}
+
+// addViolations adds a violation for each message that a replica lacks. A message that no replica
+// has is left to the other causes, if one of them can see that it is lost.
+func (b *replicaBacklog) addViolations(r *run, found *findings) {
+	for i, n := range b.excused.excused {
+		found.excused[i] += n
+	}
+	if r.lostLines > 0 { // The missing lines may be finishes.
+		return
+	}
+	for _, l := range b.lacks {
+		if !b.anyHas[l.messageID] && (l.isWaiting || l.topic.read) {
+			continue
+		}
+		found.add(Violation{ID: l.String(), Channel: l.channel, T: l.at, Code: CauseMissingOnReplica, Detail: fmt.Sprintf(
+			"%s, acked at %s and not finished, was missing on %s at %s, although the system considered that replica up to date",
+			l.message, r.at(l.ackedAt), l.replica, r.at(l.at))})
+	}
+}
+
+// evidence returns the number of replicas for the hazard replica-read. If the hazard is not tested
+// although the run has begun a read, it returns 0 and a clause that says why.
+func (b *replicaBacklog) evidence() (replicas int64, why string) {
+	idle := slices.IndexFunc(b.nodes, func(name string) bool { return !slices.Contains(b.owing, name) })
+	switch {
+	case b.topic == nil:
+		return 0, ""
+	case b.why != "":
+		return 0, b.why
+	case !b.complete:
+		return 0, "the run ended during the read"
+	case b.read == 0:
+		return 0, "the system listed no replica"
+	case idle >= 0:
+		return 0, "the replicas on " + b.nodes[idle] + " had to store no unfinished message"
+	}
+	return b.read, ""
+}

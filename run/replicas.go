@@ -1,0 +1,136 @@
+package run
+
+import (
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/history"
+	"pestle/scenarios"
+)
+
+// This file leaves a backlog after the faults have ended, and has it read on each replica. The
+// consumers keep running and only hold back their answers. A restart would bring back the messages
+// that a broker has stranded, and so hide them from the drain.
+
+const (
+	// The backlog is complete after this many acks, or after this time.
+	backlogAcks   = 20
+	backlogWithin = 5 * second
+
+	// ReadReplicasWithin is how long a host may take for the effect ReadReplicas, in ns.
+	ReadReplicasWithin = 70 * second
+)
+
+// Replica is what a host has found on one replica of the workload's topic.
+type Replica struct {
+	Node    string
+	Channel string   // "" if all channels share the replica
+	Part    string   // the partition, or ""
+	IDs     []string // the workload's messages
+	Unread  string   // why the replica could not be read, or is not current; "" if it was read
+}
+
+// replicaReading is the state of the two stages.
+type replicaReading struct {
+	// finishedOn has the messages that some channel has not finished, with the channels that have.
+	// The history lists only these on each replica, because a log also has all the others.
+	finishedOn map[string][]string
+	channels   int
+
+	acksBefore int64
+	done       bool
+}
+
+func newReplicaReading(plan scenarios.Plan) replicaReading {
+	if !plan.Phases.ReadReplicas {
+		return replicaReading{}
+	}
+	return replicaReading{finishedOn: map[string][]string{}, channels: len(channelsOf(plan.Workload))}
+}
+
+func (r *replicaReading) observe(e *history.Event) {
+	if r.finishedOn == nil {
+		return
+	}
+	channels, open := r.finishedOn[e.ID]
+	switch {
+	case e.Ev == history.Attempt && !open:
+		r.finishedOn[e.ID] = nil
+	case e.Ev != history.Finish || !open || slices.Contains(channels, e.Channel):
+	case len(channels)+1 == r.channels:
+		delete(r.finishedOn, e.ID)
+	default:
+		r.finishedOn[e.ID] = append(channels, e.Channel)
+	}
+}
+
+func (m *Machine) skipsReplicas() bool { return !m.plan.Phases.ReadReplicas || !m.WarmedUp() }
+
+// backlogStage returns the stage in which the consumers begin to hold their deliveries.
+func (m *Machine) backlogStage() stage {
+	return stage{
+		skip: m.skipsReplicas, timeout: backlogWithin,
+		enter: func() {
+			m.replicas.acksBefore = m.acks
+			m.tellAll(faults.Consumer, Effect{Kind: Hold})
+		},
+		done: func() bool { return m.acks >= m.replicas.acksBefore+backlogAcks },
+	}
+}
+
+// replicasStage returns the stage that reads the replicas. The producers stay idle until the drain,
+// so that a slow read does not build a backlog for which the drain is too short.
+func (m *Machine) replicasStage() stage {
+	const timeout = ReadReplicasWithin + 10*second
+	return stage{
+		skip: m.skipsReplicas, timeout: timeout,
+		enter: func() {
+			m.tellAll(faults.Producer, Effect{Kind: Hush, Until: m.now + 4*timeout}) // its one message is due halfway
+			asked := history.Event{Ev: history.Note, What: history.NoteReplicasAsked, Topic: m.plan.Workload.Topic}
+			if kind, _ := m.plan.Target.Describe(); kind.ReadMovesLeaders { // the plan was validated
+				asked.Text = history.MovesLeaders
+			}
+			m.record(asked)
+			// An ephemeral channel need not keep anything.
+			unowed := func(channel string) bool {
+				return m.awaitsCreation(channel) || strings.HasSuffix(channel, scenarios.Ephemeral)
+			}
+			m.do(Effect{Kind: ReadReplicas, Channels: slices.DeleteFunc(channelsOf(m.plan.Workload), unowed)})
+		},
+		done:      func() bool { return m.replicas.done },
+		onTimeout: func() { m.replicasRead(&Event{Text: "the read did not end in time"}) },
+	}
+}
+
+// tellAll gives an effect to each client of a role that can take commands.
+func (m *Machine) tellAll(role faults.Role, e Effect) {
+	for _, p := range m.processes {
+		if p.Role == role && p.ready && !p.asked {
+			e.Process = p.Name
+			m.do(e)
+		}
+	}
+}
+
+// replicasRead records the result of the read, and lets the consumers answer.
+func (m *Machine) replicasRead(ev *Event) {
+	if m.replicas.done {
+		return
+	}
+	note := func(e history.Event) {
+		e.Ev, e.Topic = history.Note, m.plan.Workload.Topic
+		m.record(e)
+	}
+	for _, r := range ev.Replicas {
+		for _, id := range r.IDs {
+			if _, open := m.replicas.finishedOn[id]; open {
+				note(history.Event{What: history.NoteReplicaHas, Target: r.Node, Channel: r.Channel, ID: id})
+			}
+		}
+		note(history.Event{What: history.NoteReplicaRead, Target: r.Node, Channel: r.Channel, Pos: r.Part, Text: r.Unread})
+	}
+	note(history.Event{What: history.NoteReplicasDone, Text: ev.Text})
+	m.replicas = replicaReading{done: true}
+	m.tellAll(faults.Consumer, Effect{Kind: Release})
+}
