@@ -53,24 +53,20 @@ type brokerFailure struct {
 	first    checker.Violation
 	trial    *FileTrial
 
-	faults  []effectiveFault // those that took effect before the violation
-	lives   []history.Event  // the notes about the starts and ends of brokers
-	lastAck int64            // time of the latest ack of a message that violates the property; 0 if there is none
+	faults []effectiveFault // those that took effect before the violation
+	lives  []history.Event  // the notes about the starts and ends of brokers
+	quoted trail            // the message of the violation, if it has one
 }
 
 func (f *brokerFailure) read(walk func(func(*history.Event) error) error, calls map[int]string) error {
-	harmed := map[string]bool{}
-	for _, v := range slices.Concat(f.property.Violations, f.property.Unlisted) {
-		harmed[v.ID] = true
-	}
+	f.quoted = trail{Violation: f.first}
 	lives := []string{history.NoteReady, history.NoteRestarted, history.NoteExited, history.NoteCrashed, history.NoteAbsent, filepoint.NoteNoStart, filepoint.NoteRefuses}
 	var edges []history.Event
 	err := walk(func(e *history.Event) error {
+		f.quoted.observe(e)
 		switch {
 		case e.Ev == history.Fault:
 			edges = append(edges, *e)
-		case e.Ev == history.Ack && harmed[e.ID]:
-			f.lastAck = e.T
 		case e.Ev == history.Note && slices.Contains(lives, e.What):
 			f.lives = append(f.lives, *e)
 		}
@@ -96,6 +92,9 @@ func (f *brokerFailure) diagnose() *Diagnosis {
 	case checker.NoDataLoss, checker.LastValue:
 		suspects, d.Remedies = f.threats(), f.target.LossySettings(f.outage())
 	}
+	if len(suspects) == 0 && !f.tracesMessage() {
+		suspects = f.faults
+	}
 	d.Sentence = who + " " + harm + " " + f.circumstances(suspects) + "."
 	f.trial.blame(d, who, harm)
 	return d
@@ -103,23 +102,25 @@ func (f *brokerFailure) diagnose() *Diagnosis {
 
 // harms holds what a broker does if it violates a property, or one cause of it.
 var harms = map[string]string{
-	checker.NoDataLoss:                                "loses acknowledged messages",
-	checker.NoDataLoss + "/topic-vanished":            "loses a topic",
-	checker.NoDataLoss + "/channel-vanished":          "loses a channel",
-	checker.NoDataLoss + "/" + checker.CauseBatchTorn: "delivers only a part of a batch",
-	checker.NoDataCorruption:                          "delivers a damaged message",
-	checker.NoPhantomMessages:                         "delivers a message that nobody sent",
-	checker.MessageOrdering:                           "delivers messages out of order",
-	checker.DeliveryGuarantee:                         "delivers a message more often than it may",
-	checker.ProducerProgress:                          "does not acknowledge messages in time",
-	checker.ConsumerProgress:                          "does not deliver messages in time",
-	checker.Drain:                                     "does not deliver its backlog",
-	checker.Drain + "/finished-message-kept":          "keeps finished messages in a work queue",
-	checker.AckFinality:                               "delivers a finished message again",
-	checker.ConfirmedFinish:                           "delivers a finished message again",
-	checker.AdminCalls:                                "does not carry out an administrative call",
-	checker.PositionConsistency:                       "contradicts itself about the position of a message",
-	checker.LastValue:                                 "does not keep the last value of a key",
+	checker.NoDataLoss:                                       "loses acknowledged messages",
+	checker.NoDataLoss + "/topic-vanished":                   "loses a topic",
+	checker.NoDataLoss + "/channel-vanished":                 "loses a channel",
+	checker.NoDataLoss + "/" + checker.CauseBatchTorn:        "delivers only a part of a batch",
+	checker.NoDataLoss + "/" + checker.CauseMissingOnReplica: "lacks acknowledged messages on a replica",
+	checker.NoDataLoss + "/" + checker.CauseDuplicateAckLost: "loses messages that it acknowledged as duplicates",
+	checker.NoDataCorruption:                                 "delivers a damaged message",
+	checker.NoPhantomMessages:                                "delivers a message that nobody sent",
+	checker.MessageOrdering:                                  "delivers messages out of order",
+	checker.DeliveryGuarantee:                                "delivers a message more often than it may",
+	checker.ProducerProgress:                                 "does not acknowledge messages in time",
+	checker.ConsumerProgress:                                 "does not deliver messages in time",
+	checker.Drain:                                            "does not deliver its backlog",
+	checker.Drain + "/finished-message-kept":                 "keeps finished messages in a work queue",
+	checker.AckFinality:                                      "delivers a finished message again",
+	checker.ConfirmedFinish:                                  "delivers a finished message again",
+	checker.AdminCalls:                                       "does not carry out an administrative call",
+	checker.PositionConsistency:                              "contradicts itself about the position of a message",
+	checker.LastValue:                                        "does not keep the last value of a key",
 }
 
 func (f *brokerFailure) harm() string {
@@ -202,17 +203,40 @@ func (f *brokerFailure) faultsOn(broker string, l life) []effectiveFault {
 	})
 }
 
-// threats returns the faults that may have destroyed data. If messages were lost, these are the
-// first such fault after the last of their acks, and those that coincide with it.
+// tracesMessage reports whether the violation is the loss of a message whose ack the history has.
+func (f *brokerFailure) tracesMessage() bool {
+	return f.property.Slug == checker.NoDataLoss && f.quoted.ackedAt > 0
+}
+
+// threats returns the faults that may have destroyed data. If the violation quotes a message, only
+// the faults count that were active while it was lost: those that threaten data, or else those that
+// hit a broker. If there was neither, an earlier fault may have left the cluster broken.
 func (f *brokerFailure) threats() []effectiveFault {
-	list := slices.DeleteFunc(slices.Clone(f.faults), func(x effectiveFault) bool {
-		return !x.threatensData() || x.to != 0 && x.to < f.lastAck
-	})
-	if f.lastAck == 0 || len(list) == 0 {
-		return list
+	where := func(is func(effectiveFault) bool) []effectiveFault {
+		return slices.DeleteFunc(slices.Clone(f.faults), func(x effectiveFault) bool { return !is(x) })
 	}
-	until := max(list[0].from, list[0].to) + around
-	return slices.DeleteFunc(list, func(x effectiveFault) bool { return x.from > until })
+	if !f.tracesMessage() {
+		return where(func(x effectiveFault) bool { return x.threatensData() })
+	}
+	from, to := f.quoted.window()
+	began := func(x effectiveFault) bool { return x.from <= to }
+	active := func(x effectiveFault) bool { return began(x) && (x.to == 0 || x.to >= from) }
+	hitsBroker := func(x effectiveFault) bool { return slices.ContainsFunc(x.processes(), isBroker) }
+	for _, is := range []func(effectiveFault) bool{
+		func(x effectiveFault) bool { return active(x) && x.threatensData() },
+		func(x effectiveFault) bool { return active(x) && hitsBroker(x) },
+		func(x effectiveFault) bool { return began(x) && hitsBroker(x) },
+	} {
+		if list := where(is); len(list) > 0 {
+			return list
+		}
+	}
+	return where(began)
+}
+
+func isBroker(process string) bool {
+	role, _ := faults.RoleOf(process)
+	return role == faults.Broker
 }
 
 // outage returns the worst that happened to the brokers before the violation.
@@ -240,12 +264,9 @@ func (f *brokerFailure) outage() (worst target.Outage) {
 	return worst
 }
 
-// circumstances returns a phrase such as "after a power loss". It names the suspects, or else
-// all faults. If there are too many to tell which mattered, it only counts them.
+// circumstances returns a phrase such as "after a power loss". It names the suspects.
+// If there are too many to tell which mattered, it only counts them.
 func (f *brokerFailure) circumstances(suspects []effectiveFault) string {
-	if len(suspects) == 0 {
-		suspects = f.faults
-	}
 	var names []string
 	for _, x := range suspects {
 		if !slices.Contains(names, x.indefiniteName()) {
@@ -254,6 +275,8 @@ func (f *brokerFailure) circumstances(suspects []effectiveFault) string {
 	}
 	last := len(names) - 1
 	switch {
+	case len(names) == 0 && len(f.faults) > 0:
+		return "before any fault"
 	case len(names) == 0:
 		return "without any fault"
 	case len(names) == 1:

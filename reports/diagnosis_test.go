@@ -93,8 +93,8 @@ func TestTheDiagnosisNamesTheHarmAndTheFault(t *testing.T) {
 			redis().outage(2, faults.Stop).note(30, history.NoteReady, ""), checker.ComesBack, down(11, "broker-not-ready"),
 		},
 		"Redis crashes without any fault.": {redis().note(5, history.NoteCrashed, "signal"), checker.ComesBack, down(5, "broker-crashed")},
-		"Redis loses acknowledged messages after a power loss.": {
-			redis().ack(2, "producer-1-1").outage(3, faults.Kill).ack(9, "producer-1-2").outage(10, faults.PowerLoss).outage(20, faults.Stop), checker.NoDataLoss, lost,
+		"Redis loses acknowledged messages after a kill and a power loss.": {
+			redis().outage(1, faults.Stop).ack(3, "producer-1-1").outage(4, faults.Kill).ack(9, "producer-1-2").outage(10, faults.PowerLoss), checker.NoDataLoss, lost,
 		},
 		`NATS loses acknowledged messages after the administrative call update-consumer {"max_deliver": 1}.`: {
 			newBrokerCase("nats", nil).ack(2, "producer-1-1").fault(3, faults.Fault{Kind: faults.Admin, Action: "update-consumer", Argument: `{"max_deliver": 1}`}), checker.NoDataLoss, lost,

@@ -45,12 +45,7 @@ func (t *storyBuilder) describeViolation(slug string, v checker.Violation) strin
 			words = "Channel " + v.Channel + " received part of a batch, but not message " + v.ID
 			return page.Clip(words) + "."
 		}
-		words = cmp.Or(t.acker, "The target") + " acknowledged message {id}, but "
-		if _, came := t.got[v.Channel]; v.Channel != "" && !came {
-			words += "channel " + v.Channel + " never received it"
-		} else {
-			words += "it was lost"
-		}
+		words = cmp.Or(t.acker, "The target") + " acknowledged message {id}" + t.describeLoss(v)
 	case checker.DeliveryGuarantee:
 		if v.AbortedRead() {
 			words = "Message {id} was delivered from position " + v.Pos + " although its transaction was aborted, so a consumer read uncommitted data"
@@ -63,4 +58,17 @@ func (t *storyBuilder) describeViolation(slug string, v checker.Violation) strin
 	words = strings.Replace(words, "{id}", v.ID, 1)
 	detail, _ := cutLog(v.Detail)
 	return page.Clip(cmp.Or(words, detail)) + "."
+}
+
+// describeLoss returns the end of a sentence that says that a message was acknowledged.
+func (t *storyBuilder) describeLoss(v checker.Violation) string {
+	switch _, came := t.got[v.Channel]; {
+	case v.Code == checker.CauseMissingOnReplica:
+		return ", but a replica that counts as up to date does not have it"
+	case v.Code == checker.CauseDuplicateAckLost:
+		return " as a duplicate, but channel " + v.Channel + " never received it"
+	case v.Channel != "" && !came:
+		return ", but channel " + v.Channel + " never received it"
+	}
+	return ", but it was lost"
 }

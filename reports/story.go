@@ -275,7 +275,11 @@ func (t *storyBuilder) addClientSteps(events []history.Event) {
 			t.add(e.T, StepSent, e.Src, serving[e.Src], "%s sends %s%s", e.Src, name, again("try", e.Try))
 		case history.Ack:
 			t.acked, t.acker = e.T, serving[e.Src]
-			t.add(e.T, StepAcked, t.acker, e.Src, "%s receives the ack for %s from %s", e.Src, name, cmp.Or(t.acker, "the target"))
+			remark := ""
+			if e.What == history.AckDuplicate {
+				remark = ", which calls it a duplicate"
+			}
+			t.add(e.T, StepAcked, t.acker, e.Src, "%s receives the ack for %s from %s%s", e.Src, name, cmp.Or(t.acker, "the target"), remark)
 		case history.Fail:
 			t.add(e.T, StepSendRefused, e.Src, "", "%s fails to send %s: %s", e.Src, name, e.Text)
 		case history.Unknown:
