@@ -8,6 +8,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/edition"
 	"pestle/internal/worlds"
 	"pestle/run/generator"
 	"pestle/scenarios"
@@ -94,8 +95,8 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 	onBrokers := slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool { return !f.OnBroker() })
 	c.BrokerFaultKinds = faultKinds(onBrokers)
 	c.PlansCrash = slices.ContainsFunc(onBrokers, func(f faults.Fault) bool { return checker.IsCrash(string(f.Kind)) })
-	c.ProvePromises = plan.Standard != nil && plan.Standard.Edition >= 2 // stored runs keep their verdicts
-	if system, err := catalog.Open(plan.Target); err == nil {            // always succeeds for a parsed plan
+	c.ProvePromises = plan.Standard != nil && edition.Decode(plan.Standard.Edition).ProvenPromises
+	if system, err := catalog.Open(plan.Target); err == nil { // always succeeds for a parsed plan
 		promises := system.Promises()
 		c.Order, c.Duplication = promises.Order, promises.Duplication
 		c.Available = promises.Available && load.Client == "" // third-party clients have long timeouts for a hung broker

@@ -15,6 +15,7 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/appnote"
+	"pestle/internal/edition"
 	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/reports"
@@ -187,7 +188,7 @@ func repeatExactly(ctx context.Context, plan scenarios.Plan, o Options, verdict 
 		return nil, false
 	}
 	evidence := readClockEvidence(o.Dir)
-	evidence.trustsWaits = plan.Standard.Edition > 1
+	evidence.trustsWaits = edition.Decode(plan.Standard.Edition).TrustedWaits
 	trial, onDeadline := evidence.onDeadline(verdict)
 	if !onDeadline {
 		return nil, false

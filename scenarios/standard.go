@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"pestle/faults"
+	"pestle/internal/edition"
 	"pestle/internal/form"
 )
 
@@ -30,11 +31,6 @@ type Standard struct {
 
 	Edition int `json:"edition,omitempty"` // Which set of faults the plan has, so that a stored plan gains none; 0 is the set of release 0.5.0.
 }
-
-// Edition 1 adds the calls, the deployments, the joins, the inputs, and the outages of every peer.
-// Edition 2 begins with the crashes at steps, treats the writes of one request as one call, and
-// closes each trial before the next begins. It adds the backlogs, the poison and the races.
-const latestEdition = 2
 
 // The parts of the standard faults.
 const (
@@ -73,17 +69,18 @@ func standardParts() []string {
 
 // Has reports whether the standard faults include a part, such as StandardCalls.
 func (s *Standard) Has(part string) bool {
-	return !slices.Contains(s.Skip, part) && s.Edition >= firstEditionOf(part) && s.hasBasisOf(part)
+	return !slices.Contains(s.Skip, part) && s.editionHas(part) && s.hasBasisOf(part)
 }
 
-func firstEditionOf(part string) int {
+// editionHas reports whether a part existed when the plan was written.
+func (s *Standard) editionHas(part string) bool {
 	switch part {
 	case StandardCalls, StandardDeployments, StandardJoins, StandardInputs:
-		return 1
+		return edition.Decode(s.Edition).ServiceParts
 	case StandardBacklogs, StandardPoison, StandardRaces:
-		return 2
+		return edition.Decode(s.Edition).SituationParts
 	}
-	return 0
+	return true
 }
 
 // hasBasisOf reports whether the plan has a fault that a part builds on. A scenario that skips the failed
@@ -146,7 +143,7 @@ func (s Scenario) addStandard(p *Plan) {
 	}
 	const shortestHold = 6 * second // Kafka's clients commit every 5 s
 	v := s.file
-	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage"), Budget: v.Number("standard.budget"), Edition: latestEdition}
+	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage"), Budget: v.Number("standard.budget"), Edition: edition.Latest}
 	if v.Has("standard.hold") {
 		p.Standard.Hold = v.Number("standard.hold")
 	} else if p.RepeatsCount() { // an expired lease causes a repeat
@@ -261,8 +258,8 @@ func (p Plan) validateStandard() error {
 		return fmt.Errorf("standard: hold and outage must be in %d..%d ns, and recover_within in 0..%d ns", millisecond, longestTrial, maxDrain)
 	case s.Budget < 0 || s.Budget > longestTrial:
 		return fmt.Errorf("standard.budget: must be in 0..%d ns", longestTrial)
-	case s.Edition < 0 || s.Edition > latestEdition:
-		return fmt.Errorf("standard.edition: must be in 0..%d; a newer release of Pestle may have written the plan", latestEdition)
+	case s.Edition < 0 || s.Edition > edition.Latest:
+		return fmt.Errorf("standard.edition: must be in 0..%d; a newer release of Pestle may have written the plan", edition.Latest)
 	}
 	return errors.Join(s.validateTime(), knownOnce("standard.skip", s.Skip, standardParts()))
 }
@@ -282,7 +279,7 @@ func (p Plan) writeStandard(b *strings.Builder) {
 		fmt.Fprintf(b, "  the essential ones, and this seed's share of the others within a budget of %s\n", form.FormatDuration(s.Budget))
 	}
 	peerOutages := ""
-	if s.Edition > 0 {
+	if edition.Decode(s.Edition).PeerOutages {
 		peerOutages = "; it and every other peer get short and long outages"
 	}
 	for _, part := range [][2]string{

@@ -48,6 +48,7 @@ var Pestle = Rings{
 	{Path: "pestle/history"},
 	{Path: "pestle/history/queue"},
 	{Path: "pestle/internal/appnote"},
+	{Path: "pestle/internal/edition"},
 	{Path: "pestle/internal/filepoint"},
 	{Path: "pestle/internal/gap"},
 	{Path: "pestle/internal/sidetopic"},

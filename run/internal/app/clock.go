@@ -93,8 +93,7 @@ func (a *App) allowCoarse(allowed bool) {
 
 // leeway returns which timers may be more than a second late.
 func (a *App) leeway() runclock.Leeway {
-	const firstEdition = 2
-	if !a.clock.coarse || a.Plan.Standard.Edition < firstEdition {
+	if !a.clock.coarse || !a.has.LateTicks {
 		return runclock.NoLeeway
 	}
 	return runclock.LateTicks

@@ -33,8 +33,7 @@ func (a *App) listDeadLetters() (ids []string, where string, err error) {
 // try the input again.
 func (a *App) watchDeadLetters() {
 	forbidden := slices.ContainsFunc(appnote.Classes(), func(c appnote.Class) bool { return a.Plan.Promises(c, appnote.NoDeadLetter) })
-	inEdition := a.Plan.Standard != nil && a.Plan.Standard.Edition >= 2
-	if inEdition && !forbidden {
+	if a.has.DeadLetterWatch && !forbidden {
 		a.reading.watch = deadLetterWatch{began: time.Now(), due: time.Now().Add(firstSearchAfter)}
 	}
 }

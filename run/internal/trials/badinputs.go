@@ -31,7 +31,7 @@ func (bi *badInputs) badInputTrials() []*trial {
 	}
 	empty := bi.alone("input/empty", "an empty input", workload.Empty, workload.Blank)
 	damaged := bi.alone("input/damaged", "a damaged input", workload.Damaged, workload.Damaged)
-	if !bi.closesTrials() {
+	if !bi.has.ClosedTrials {
 		return []*trial{empty, damaged}
 	}
 	list := []*trial{damaged}

@@ -3,6 +3,7 @@ package trials
 import (
 	"pestle/history/random"
 	"pestle/internal/appnote"
+	"pestle/internal/edition"
 	"pestle/run/internal/inputs"
 	"pestle/scenarios"
 )
@@ -11,6 +12,7 @@ import (
 type bench struct {
 	world  World
 	plan   scenarios.Plan
+	has    edition.Switches
 	inputs *inputs.Record
 	steps  stepList
 
@@ -22,16 +24,14 @@ type bench struct {
 
 func newBench(plan scenarios.Plan, record *inputs.Record, w World) *bench {
 	b := &bench{world: w, plan: plan, inputs: record}
+	if plan.Standard != nil {
+		b.has = edition.Decode(plan.Standard.Edition)
+	}
 	b.fleet = newFleet(b)
 	b.traffic = &traffic{bench: b}
 	b.tracer = newTracer(b)
 	b.recovery = &recovery{bench: b}
 	return b
-}
-
-// hasEdition reports whether the plan has standard faults of the given edition or a later one.
-func (b *bench) hasEdition(edition int) bool {
-	return b.plan.Standard != nil && b.plan.Standard.Edition >= edition
 }
 
 // stream returns the random numbers for one purpose.

@@ -91,7 +91,7 @@ func (c *crashes) restartTrials() (list []*trial) {
 		stop := c.underLoad(service, 0, faults.Stop, steps)
 		stop.needless = func() bool { return standard.Has(scenarios.StandardDeployments) }
 		list = append(list, stop)
-		if len(steps) > 0 && c.hasEdition(1) && c.longWaits().Drain > 0 {
+		if len(steps) > 0 && c.has.QuietCrash && c.longWaits().Drain > 0 {
 			list = append(list, c.quietCrash(steps[0]))
 		}
 		for n := 1; n <= timedKillsWithoutSteps; n++ {
@@ -130,6 +130,6 @@ func (c *crashes) quietCrash(s step) *trial {
 	t := c.atStep(appnote.Crash, s, appnote.QuietKill, "a crash"+of(s.service)+" on a quiet queue", func(t *trial) task {
 		return inOrder(c.sleep(headStart), t.killHeld())
 	})
-	t.needless = func() bool { return c.closesTrials() && c.plan.Standard.Has(scenarios.StandardSteps) }
+	t.needless = func() bool { return c.has.ClosedTrials && c.plan.Standard.Has(scenarios.StandardSteps) }
 	return t
 }

@@ -9,9 +9,6 @@ import (
 
 // This file replays the plans of releases 0.5.0 and 0.6.0, whose trials stay open.
 
-// closesTrials reports whether each trial of the plan is closed before the next begins.
-func (b *bench) closesTrials() bool { return b.hasEdition(2) }
-
 // leaveOpen returns the ending of an open trial. Only the crash on a quiet queue waits for its input.
 func (s *schedule) leaveOpen(c *claim) task {
 	wait := inOrder()
@@ -43,7 +40,7 @@ func (s *schedule) drainBetween(before, next appnote.Class, commit task) task {
 
 // awaitParent returns the task in which a pool notices a dead child, if the trial stays open.
 func (t *trial) awaitParent() task {
-	if t.closesTrials() {
+	if t.has.ClosedTrials {
 		return inOrder()
 	}
 	return t.followReaction()

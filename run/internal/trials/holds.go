@@ -15,7 +15,7 @@ func (c *crashes) holdTrials() (list []*trial) {
 	for _, request := range c.tracer.requests() {
 		steps = append(steps, request[0])
 	}
-	if !c.closesTrials() {
+	if !c.has.ClosedTrials {
 		return c.drawnHolds(steps)
 	}
 	for _, s := range steps {
@@ -81,7 +81,7 @@ func (h *hold) feed() task {
 		return h.traffic.feeding(h.sleep(h.usual))
 	}
 	busy := h.usual
-	if h.closesTrials() { // later inputs would show nothing new, and keep the jumps short
+	if h.has.ClosedTrials { // later inputs would show nothing new, and keep the jumps short
 		busy = min(busy, commitTime)
 	}
 	interval := max(firstInterval, h.traffic.handling) // the effects are not read meanwhile, so they cannot set the pace

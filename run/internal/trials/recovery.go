@@ -128,7 +128,7 @@ func (r *recovery) shareOut() task {
 			rivals = max(rivals, len(r.fleet.rivals(in)))
 		}
 	}
-	if !r.hasEdition(2) || !seesInputs || rivals == 0 {
+	if !r.has.SharedCheck || !seesInputs || rivals == 0 {
 		return inOrder()
 	}
 	all := r.inputs.Sent + rivals

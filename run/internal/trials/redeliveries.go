@@ -70,7 +70,7 @@ func (s *schedule) separate(before, next appnote.Class) task {
 	if before != "" && s.plan.Promises(before, appnote.NoRepeat) != s.plan.Promises(next, appnote.NoRepeat) {
 		commit = s.quietly(s.sleep(commitTime))
 	}
-	if s.closesTrials() {
+	if s.has.ClosedTrials {
 		return commit
 	}
 	return s.drainBetween(before, next, commit)

@@ -61,7 +61,7 @@ func (s *schedule) list() []*trial {
 		part(scenarios.StandardRaces, r.delayedRaces),
 		part(scenarios.StandardPoison, p.poisonTrials),
 	)
-	if !s.closesTrials() {
+	if !s.has.ClosedTrials {
 		return slices.Concat(onPeers, onInstances)
 	}
 	return slices.Concat(onInstances, s.renewal.requested(), onPeers)
