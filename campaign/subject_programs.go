@@ -46,7 +46,7 @@ func workplacesOf(plan scenarios.Plan) (list []workplace) {
 }
 
 func workplaceOfApplication(a *scenarios.Application) workplace {
-	w := workplace{dir: &a.Dir, commands: [][]string{a.Prepare, a.List, a.DeadLetterCommand(), a.Invariant}, env: map[string]string{}, builds: a.Prepare != nil}
+	w := workplace{dir: &a.Dir, commands: [][]string{a.Prepare, a.List, a.DeadLetterCommand(), a.Invariant, a.Pending}, env: map[string]string{}, builds: a.Prepare != nil}
 	maps.Copy(w.env, a.Env)
 	for _, e := range a.Effects {
 		w.commands = append(w.commands, e.List)

@@ -43,6 +43,7 @@ type application struct {
 
 	finalAt        int64  // When the effects were read for the last time; 0 if they were not.
 	backlog        int    // Messages that the brokers still held at that time.
+	listed         int    // Those of them that application.pending listed.
 	noBacklog      bool   // The brokers could not say how many messages they held.
 	steady         int64  // For how long the effects and the backlog had not changed by then; 0 if that is unknown.
 	earlierBacklog *int   // The backlog before the malformed inputs; nil if it is unknown.
@@ -79,6 +80,7 @@ type input struct {
 type keeping struct {
 	as     appnote.Keeping
 	clause string // Such as: it is in the list "jobs" of Redis.
+	listed bool   // The evidence is application.pending.
 }
 
 // observe passes an event to the properties about effects.
@@ -195,6 +197,7 @@ func (a *application) note(e *history.Event, note appnote.Note) {
 	case appnote.EffectsFinal:
 		a.finalAt = e.T
 		a.backlog = n.Backlog
+		a.listed = n.Listed
 		a.noBacklog = n.BacklogUnknown
 		a.steady = n.SteadyFor
 	case appnote.EffectsUnknown:
@@ -222,7 +225,7 @@ func located(n appnote.Located) keeping {
 	if n.As == appnote.Unread {
 		return keeping{as: n.As, clause: "it may be in " + n.Where + ", which Pestle cannot read"}
 	}
-	return keeping{as: n.As, clause: "it is in " + n.Where}
+	return keeping{as: n.As, clause: "it is in " + n.Where, listed: n.Where == appnote.PendingList}
 }
 
 // keep records where an input is. A queue counts for more than a list of failed jobs, which may name the

@@ -53,6 +53,9 @@ func (a *application) owed(id string) *input {
 	return nil
 }
 
+// isUndecided reports whether a trial has left the input's fate open, and it still is.
+func (in *input) isUndecided() bool { return in.closure.undecided && in.firstAt == 0 && in.deadAt == 0 }
+
 // noteDeadLetter records that the input has been found among failed work, or has left it.
 func (in *input) noteDeadLetter(at int64, left bool) {
 	in.deadAt = at
@@ -119,7 +122,7 @@ func (a *application) mayHaveBeenFreed(in *input) bool {
 // weighFreed records that the effect of such an input proves nothing.
 func (p *noLostEffects) weighFreed(a *application, j *rawResult, in *input, suspects []trial) {
 	b := a.promises.blame(appnote.NoLoss, suspects)
-	j.leaveOpen(b)
+	j.suspectLoss(b, in)
 	if j.findings.excuse(notPromised.when(!b.promised)) || j.findings.doubt != "" {
 		return
 	}

@@ -125,7 +125,7 @@ func (p *applicationProgress) result(a *application) rawResult {
 	}
 	for _, s := range p.unproven {
 		b := a.promises.blame(appnote.Recovery, suspects.ofStall(s))
-		j.leaveOpen(b)
+		j.suspect(b, s.Detail)
 		if !j.findings.excuse(notPromised.when(!b.promised)) {
 			j.findings.doubt = cmp.Or(j.findings.doubt, s.Detail)
 		}

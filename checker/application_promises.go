@@ -71,7 +71,8 @@ func (p *promises) blame(promise appnote.Promise, suspects []trial) blame {
 type anomaly struct {
 	blame
 	Violation
-	uncertain bool // The run has not shown whether it is real, and Violation is empty.
+	uncertain bool   // The run has not shown whether it is real, and Violation is empty.
+	seen      string // If it is uncertain, a clause that says what the run has seen, or "".
 }
 
 // weigh records an anomaly as a violation, or excuses it if the application has not promised otherwise.

@@ -166,6 +166,10 @@ func (p *applicationProgress) describeHang(a *application, at int64, n appnote.H
 	t := a.trials.at(at)
 	v := Violation{ID: n.Input, T: at, Code: causeHung, Trial: t.name, Headline: "the application hangs after " + cmp.Or(t.what, "a connection goes silent")}
 	v.Detail = fmt.Sprintf("%s did not work for the %s in which the connection was silent, and went on when it was reset", cmp.Or(n.Instance, "the application"), duration(n.For))
+	if n.OnlyInput {
+		v.Headline = "input " + n.Input + " hangs after " + cmp.Or(t.what, "a connection goes silent")
+		v.Detail = fmt.Sprintf("%s had no effect in the %s in which the connection was silent, although later inputs had theirs; it was finished when the connection was reset", n.Input, duration(n.For))
+	}
 	if t.class == appnote.Crash {
 		v.Code = causeNeedsInputs
 		v.Headline = "work stays undone until further inputs come, after " + t.what

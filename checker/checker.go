@@ -220,6 +220,7 @@ func (c *Checker) Verdict() Verdict {
 	}
 	v.Classes = c.application.classResults(anomalies)
 	v.Tolerated = tolerated(anomalies)
+	v.Undecided = undecided(anomalies)
 	v.Gaps = slices.Concat(c.run.faults.kindsWithoutEffect(c.cfg.BrokerFaultKinds, c.run.now), c.calls.failedCommands)
 	problems := c.runWideProblems(v.Gaps)
 	c.addHazards(&v)

@@ -26,6 +26,15 @@ func duration(ns int64) string {
 	return thousandths(ns/1e6) + " s"
 }
 
+// roughDuration formats a long time in whole seconds or minutes.
+func roughDuration(ns int64) string {
+	const second, minute = 1e9, 60e9
+	if ns < 2*minute {
+		return count(ns/second, "second", "seconds")
+	}
+	return count(ns/minute, "minute", "minutes")
+}
+
 // thousandths formats n/1000 without trailing zeros.
 func thousandths(n int64) string {
 	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%d.%03d", n/1000, n%1000), "0"), ".")

@@ -62,6 +62,8 @@ func (p *noLostEffects) result(a *application) rawResult {
 		hasDisappeared := in.firstAt > 0 && !in.hasEffects()
 		switch {
 		case in.closure.overdue != nil && !hasDisappeared:
+		case a.finalAt == 0 && in.isUndecided():
+			j.suspectLoss(a.promises.blame(appnote.NoLoss, suspects.ofLoss(in)), in)
 		case in.ackedAt == 0 || a.finalAt == 0 && !hasDisappeared || a.effects == 0:
 		case in.hasEffects():
 			had++
@@ -91,11 +93,11 @@ func (p *noLostEffects) weighMissing(a *application, j *rawResult, in *input, su
 	b := a.promises.blame(appnote.NoLoss, suspects)
 	why := p.whyUnfinished(a, in)
 	if why == "" {
-		atEnd := absence{at: a.finalAt, backlog: a.backlogOf(b.class), noBacklog: a.noBacklog, kept: in.kept}
+		atEnd := absence{at: a.finalAt, backlog: min(a.backlogOf(b.class), a.backlog-a.listed), noBacklog: a.noBacklog, kept: in.kept}
 		a.weigh(j, b, p.missing(a, in, b, atEnd))
 		return ""
 	}
-	j.leaveOpen(b)
+	j.suspectLoss(b, in)
 	if j.findings.excuse(notPromised.when(!b.promised)) {
 		return ""
 	}
@@ -169,6 +171,15 @@ func (p *noLostEffects) setAside(a *application, in *input, b blame, seen absenc
 	return p.run.explain(a, v, in, b, "leaves input "+in.id+" set aside as failed", "is set aside as failed", in.ackedAt+noticeLag)
 }
 
+// stillQueued completes the violation of an input that application.pending lists. It is stranded, but in no broker.
+func (p *noLostEffects) stillQueued(a *application, in *input, b blame, seen absence, v Violation) Violation {
+	still := "still queued after " + roughDuration(seen.at-in.ackedAt)
+	v.Code = causeStranded
+	v.Headline = "input " + in.id + " is " + still
+	v.Detail += "; " + seen.kept.clause
+	return p.run.explain(a, v, in, b, "leaves input "+in.id+" "+still, "is "+still+",", in.ackedAt+noticeLag)
+}
+
 // missing describes an input that is lost or stranded, or of which only the lack of an effect is known.
 func (p *noLostEffects) missing(a *application, in *input, b blame, seen absence) Violation {
 	s := in.shortfallAt(seen.at)
@@ -176,6 +187,9 @@ func (p *noLostEffects) missing(a *application, in *input, b blame, seen absence
 	v.Detail = fmt.Sprintf("%s was acked at %s and had %s by %s", in.id, p.run.at(in.ackedAt), s.describe(), p.run.at(seen.at))
 	if in.closure.overdue == nil && !p.awaited(a, in) {
 		v.Detail += ", when the application had been idle for " + duration(seen.at-a.lastEffectAt)
+	}
+	if seen.kept != nil && seen.kept.listed {
+		return p.stillQueued(a, in, b, seen, v)
 	}
 	does, state := "loses input "+in.id, "is lost"
 	queued := seen.kept != nil && seen.kept.as == appnote.Queued

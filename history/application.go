@@ -27,7 +27,7 @@ const (
 	NoteEffectGone     = "app-effect-gone" // an effect of the input ID was missing from the last listing of the run or of a trial, and from those of the last Defer ns
 	NoteEffectsAbsent  = "app-absent"      // the listings now lack Size effects that they had
 	NoteEffectsRead    = "app-read"        // every effect that existed Defer ns ago has been recorded
-	NoteEffectsFinal   = "app-final"       // the effects were read for the last time; the brokers held Size messages for the application and its output, unless Text says that this is unknown, and Held malformed inputs; neither had changed for Defer ns
+	NoteEffectsFinal   = "app-final"       // the effects were read for the last time; the brokers held Size messages for the application and its output, unless Text says that this is unknown, and Held malformed inputs; neither had changed for Defer ns; application.pending listed Try of those Size messages
 	NoteEffectsUnknown = "app-unreadable"  // the effects could not be read at the end of the run; Text says why
 )
 
@@ -40,6 +40,7 @@ const (
 	NoteAppLearned     = "app-learned"      // all Size steps have been listed
 	NoteAppHeld        = "app-held"         // a thread of the instance Target is held before the step Pos, which is named Text, of the input ID if that is known
 	NoteAppOvertaken   = "app-overtaken"    // other threads of the instance Target have written while one was held
+	NoteAppBlocked     = "app-blocked"      // the instance Target has worked on no input during a hold, and has received the held input again; if Size is 1, the brokers have closed its connections instead
 	NoteAppChildKilled = "app-child-killed" // the process of the held thread was killed
 	NoteAppSetAside    = "app-set-aside"    // the instance Target wrote to the peer or file Peer that it gives the input ID up; Text is an excerpt
 )
@@ -51,22 +52,23 @@ const (
 	NoteAppRestored  = "app-restored"   // the instance Target has no such fault any more; TCP would have ended a silence after Defer ns, if that is set
 	NoteAppErrorStep = "app-error-step" // write number Try after a failed call is one that only a failure causes; it is named Text, and Size is 1 if it contains the input or records it as failed
 	NoteAppAttempted = "app-attempted"  // the instance Target has tried the input ID, whose call was made to fail again; without ID, it has read a malformed input
-	NoteAppWatched   = "app-watched"    // those attempts were counted for Defer ns, and a valid input can now succeed; of the Size inputs that were sent meanwhile, Held had to wait; Try is 1 if the input has had its effect all the same
-	NoteAppHung      = "app-hung"       // the application did not work during a silence of Defer ns, which hit the instance Target and the input ID if these are known, and went on after a reset
+	NoteAppCopied    = "app-copied"     // the instance Target has written the malformed input, or data that may hide it
+	NoteAppWatched   = "app-watched"    // those attempts were counted for Defer ns, and a valid input can now succeed; of the Size inputs that were sent meanwhile, Held had to wait; Try is 1 if the input has had its effect all the same, and Ref is 1 if the broker has dropped a malformed one
+	NoteAppHung      = "app-hung"       // the application did not work during a silence of Defer ns, which hit the instance Target and the input ID if these are known, and went on after a reset; Size is 1 if only that input had to wait
 )
 
 // Values of Event.What in the notes about trials. A trial is one fault of "faults: standard". It
 // has the name Pos and the description Text. If it is aimed at a step, Try is the step's number,
 // and the name starts with an AtStep… value and a slash.
 const (
-	NoteAppTrial  = "app-trial"  // a trial begins; Channel is its class, if it is set
+	NoteAppTrial  = "app-trial"  // a trial begins; Channel is its class, if it is set, and Size trials are expected to follow
 	NoteAppStruck = "app-struck" // its fault has taken effect, while the instance Target handled the input ID, if these are known
 	NoteAppMissed = "app-missed" // its step was not reached, or its target was not running
 )
 
 // Values of Event.What in the notes about how a run stands between two trials.
 const (
-	NoteAppOutlook    = "app-outlook"     // Size is 1 if a property is violated; the accepted input Pos, if set, has no effect and is not set aside; the brokers hold Held messages, if Try is 1
+	NoteAppOutlook    = "app-outlook"     // Size is 1 if a property is violated; the accepted input Pos, if set, has no effect and is not set aside; the brokers hold Held messages, if Try is 1; Ref is 1 if a search of their data finds no finished input in a queue
 	NoteAppOverBudget = "app-over-budget" // Size trials are left out; Channel is their class, if it is set
 	NoteAppUndecided  = "app-undecided"   // the accepted input ID has no effect yet, and its trial has not waited in full
 	NoteAppClosed     = "app-closed"      // the latest trial, or else the warm-up, is over

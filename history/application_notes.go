@@ -67,7 +67,7 @@ func AppNote(note appnote.Note) Event {
 	case appnote.EffectsRead:
 		e = Event{What: NoteEffectsRead, Defer: n.Took}
 	case appnote.EffectsFinal:
-		e = Event{What: NoteEffectsFinal, Size: n.Backlog, Defer: n.SteadyFor, Held: n.Malformed}
+		e = Event{What: NoteEffectsFinal, Size: n.Backlog, Defer: n.SteadyFor, Held: n.Malformed, Try: n.Listed}
 		if n.BacklogUnknown {
 			e.Text = unknownBacklog
 		}
@@ -87,6 +87,10 @@ func AppNote(note appnote.Note) Event {
 		e = Event{What: NoteAppHeld, Target: n.Instance, ID: n.Input, Pos: n.StepKey, Text: n.StepName}
 	case appnote.Overtaken:
 		e = Event{What: NoteAppOvertaken, Target: n.Instance}
+	case appnote.Blocked:
+		e = Event{What: NoteAppBlocked, Target: n.Instance, Size: oneIf(n.CutOff)}
+	case appnote.Copied:
+		e = Event{What: NoteAppCopied, Target: n.Instance}
 	case appnote.ChildKilled:
 		e = Event{What: NoteAppChildKilled}
 	case appnote.Peer:
@@ -100,17 +104,18 @@ func AppNote(note appnote.Note) Event {
 	case appnote.Attempted:
 		e = Event{What: NoteAppAttempted, Target: n.Instance, ID: n.Input}
 	case appnote.Watched:
-		e = Event{What: NoteAppWatched, ID: n.Input, Defer: n.For, Size: n.Others, Held: n.HeldUp, Try: oneIf(n.Done)}
+		e = Event{What: NoteAppWatched, ID: n.Input, Defer: n.For, Size: n.Others, Held: n.HeldUp, Try: oneIf(n.Done), Ref: oneIf(n.Dropped)}
 	case appnote.Hung:
-		e = Event{What: NoteAppHung, Target: n.Instance, ID: n.Input, Defer: n.For}
+		e = Event{What: NoteAppHung, Target: n.Instance, ID: n.Input, Defer: n.For, Size: oneIf(n.OnlyInput)}
 	case appnote.TrialBegan:
 		e = trialNote(NoteAppTrial, n.Trial)
+		e.Size = n.Following
 	case appnote.Struck:
 		e = trialNote(NoteAppStruck, n.Trial)
 	case appnote.Missed:
 		e = trialNote(NoteAppMissed, n.Trial)
 	case appnote.Outlook:
-		e = Event{What: NoteAppOutlook, Size: oneIf(n.Failed), Pos: n.Missing, Held: n.Backlog, Try: oneIf(n.BacklogKnown)}
+		e = Event{What: NoteAppOutlook, Size: oneIf(n.Failed), Pos: n.Missing, Held: n.Backlog, Try: oneIf(n.BacklogKnown), Ref: oneIf(n.Vacant)}
 	case appnote.OverBudget:
 		e = Event{What: NoteAppOverBudget, Size: n.Trials, Channel: string(n.Class)}
 	case appnote.Checked:
@@ -192,7 +197,7 @@ func (e *Event) AppNote() appnote.Note {
 	case NoteEffectsRead:
 		return appnote.EffectsRead{Took: e.Defer}
 	case NoteEffectsFinal:
-		return appnote.EffectsFinal{Backlog: e.Size, SteadyFor: e.Defer, Malformed: e.Held, BacklogUnknown: e.Text != ""}
+		return appnote.EffectsFinal{Backlog: e.Size, SteadyFor: e.Defer, Malformed: e.Held, Listed: e.Try, BacklogUnknown: e.Text != ""}
 	case NoteEffectsUnknown:
 		return appnote.EffectsUnknown{Why: e.Text}
 	case NoteAppSetAside:
@@ -209,6 +214,10 @@ func (e *Event) AppNote() appnote.Note {
 		return appnote.Held{Instance: e.Target, Input: e.ID, StepKey: e.Pos, StepName: e.Text}
 	case NoteAppOvertaken:
 		return appnote.Overtaken{Instance: e.Target}
+	case NoteAppBlocked:
+		return appnote.Blocked{Instance: e.Target, CutOff: e.Size > 0}
+	case NoteAppCopied:
+		return appnote.Copied{Instance: e.Target}
 	case NoteAppChildKilled:
 		return appnote.ChildKilled{}
 	case NoteAppPeer:
@@ -222,17 +231,17 @@ func (e *Event) AppNote() appnote.Note {
 	case NoteAppAttempted:
 		return appnote.Attempted{Instance: e.Target, Input: e.ID}
 	case NoteAppWatched:
-		return appnote.Watched{Input: e.ID, For: e.Defer, Others: e.Size, HeldUp: e.Held, Done: e.Try > 0}
+		return appnote.Watched{Input: e.ID, For: e.Defer, Others: e.Size, HeldUp: e.Held, Done: e.Try > 0, Dropped: e.Ref > 0}
 	case NoteAppHung:
-		return appnote.Hung{Instance: e.Target, Input: e.ID, For: e.Defer}
+		return appnote.Hung{Instance: e.Target, Input: e.ID, For: e.Defer, OnlyInput: e.Size > 0}
 	case NoteAppTrial:
-		return appnote.TrialBegan{Trial: e.trial()}
+		return appnote.TrialBegan{Trial: e.trial(), Following: e.Size}
 	case NoteAppStruck:
 		return appnote.Struck{Trial: e.trial()}
 	case NoteAppMissed:
 		return appnote.Missed{Trial: e.trial()}
 	case NoteAppOutlook:
-		return appnote.Outlook{Failed: e.Size > 0, Missing: e.Pos, Backlog: e.Held, BacklogKnown: e.Try > 0}
+		return appnote.Outlook{Failed: e.Size > 0, Missing: e.Pos, Backlog: e.Held, BacklogKnown: e.Try > 0, Vacant: e.Ref > 0}
 	case NoteAppOverBudget:
 		return appnote.OverBudget{Trials: e.Size, Class: appnote.Class(e.Channel)}
 	case NoteAppChecked:

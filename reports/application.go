@@ -21,7 +21,7 @@ const effectsLane = "effects"
 const applicationHeadline = "The application could not be run, so nothing was tested"
 
 // noEffectAdvice is the hint for a run in which the application never had an effect.
-const noEffectAdvice = "Check that the application reads the queue that gets the inputs, at the addresses that Pestle gives it, and that it accepts application.input. If it only starts slowly, raise phases.warm_up.within."
+const noEffectAdvice = "Check that the application reads the queue that gets the inputs, at the addresses that Pestle gives it, and that it accepts application.input. If it only starts slowly, raise phases.warm_up.within. A job that is delayed by more than 10 minutes cannot be tested, so shorten that delay."
 
 // noEffectError starts the harness error of such a run.
 const noEffectError = "the application had no effect"
@@ -50,6 +50,9 @@ func describeApplicationNote(e *history.Event) string {
 	case appnote.Struck:
 		return "fault"
 	case appnote.Hung:
+		if n.OnlyInput {
+			return n.Input + " has been finished, after Pestle ended the silence"
+		}
 		return "the application has gone on, after Pestle ended the silence"
 	case appnote.SetAside:
 		return n.Instance + " has set " + n.Input + " aside as failed"

@@ -8,6 +8,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
+	"pestle/internal/form"
 )
 
 // This file gives the hint about an application's main violation. A hint states only what the run has
@@ -56,13 +57,13 @@ func situationAdvice(slug string, v checker.Violation) string {
 func (r Run) stallAdvice(v checker.Violation) string {
 	patience := "phases.drain and phases.recovery"
 	if r.Application != nil && r.Application.Standard {
-		patience = "standard.recover_within"
+		patience = "standard.recover_within" + r.Application.above(appnote.RecoveryWait)
 	}
 	switch {
 	case v.IsCrashLoop():
 		return "Restarts did not help. The log of each life is in logs/application-*.log."
 	case v.Code == "waits-on-silent-connection":
-		return "The application went on once the connection was reset. Give the call a timeout, or the socket a keepalive."
+		return "The work went on once the connection was reset. Give the call a timeout, or the socket a keepalive."
 	case v.Code == "application-stopped-working" && v.ID == "":
 		return "Check that the program that accepts the inputs reconnects after an error. Its output is in logs/application-*.log or, for application.send.command, in logs/producer-*.log."
 	}
@@ -71,13 +72,16 @@ func (r Run) stallAdvice(v checker.Violation) string {
 
 // lossAdvice returns the hint for a missing effect, or "".
 func (r Run) lossAdvice(verdict checker.Verdict, v checker.Violation) string {
-	const slowRetry = "If the input only waits for a retry or redelivery that takes longer than this run waited, raise phases.drain."
 	a := r.Application
+	raise := "raise phases.drain" + a.above(appnote.DrainWait) + "."
+	slowRetry := "If the input only waits for a retry or redelivery that takes longer than this run waited, " + raise
 	switch {
 	case v.Code == "effect-disappeared":
 		return "The store dropped an effect that it had shown. Check that it writes each commit to disk before it confirms it, and that nothing overwrites or deletes effects."
 	case v.Code == setAsideCode:
 		return ""
+	case strings.Contains(v.Detail, appnote.PendingList):
+		return "The input is not lost, but no instance took it from its queue. Check how long the claim of a worker that has gone lasts. If you accept that delay, " + raise
 	case v.Code == "input-stranded":
 		return "No instance took the input from its queue. Check that deliveries have a timeout, or that an instance claims the work of one that has gone. If that queue is for failed work, name it in application.dead_letters. " + slowRetry
 	case a == nil || !a.Standard:
@@ -95,7 +99,27 @@ func (r Run) lossAdvice(verdict checker.Verdict, v checker.Violation) string {
 	if cameAgain {
 		return "An instance got the input again after the fault, and that had no effect. If the service marks an input as seen before it does the work, make the mark and the effect in one transaction."
 	}
+	if strings.Contains(v.Detail, unseenQueue) && !a.listsPending {
+		slowRetry = "If its queue is in a database, list the waiting inputs with application.pending. " + slowRetry
+	}
 	return strings.TrimSpace(a.stepAdvice(verdict, v, resent) + " " + slowRetry)
+}
+
+// unseenQueue is in the detail of a missing effect whose input may be in a queue that Pestle cannot see.
+const unseenQueue = "does not know whether a queue still holds it"
+
+// above returns the words, after a space, that name the length of a wait in this run. A key that is set to less
+// shortens the wait. It returns "" without standard faults. a may be nil.
+func (a *Application) above(wait appnote.Wait) string {
+	if a == nil || a.waits[wait] == (waitLengths{}) {
+		return ""
+	}
+	lengths := a.waits[wait]
+	wasCut := a.Clock != nil && slices.ContainsFunc(a.Clock.Cuts, func(c WaitCut) bool { return c.Wait == string(wait) })
+	if wasCut {
+		return " above " + form.FormatDuration(lengths.usual)
+	}
+	return " above " + form.FormatDuration(max(lengths.usual, lengths.long))
 }
 
 // wasHandledAfterItsFault reports whether the timeline shows an instance with an input, then a fault, and

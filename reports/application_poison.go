@@ -25,6 +25,7 @@ type FailingInput struct {
 	HeldUp   int    `json:"held_up"`         // number of those whose effects did not come in time
 
 	what      string // a noun phrase for the fault
+	dropped   bool   // the broker no longer has the malformed input
 	isSettled bool   // its trial has stopped waiting, so a later effect does not change its fate
 }
 
@@ -75,14 +76,14 @@ func (l *attemptLog) sumUp(at int64, n appnote.Watched) FailingInput {
 	last := l.times[len(l.times)-1]
 	f := FailingInput{
 		Trial: l.trial.Name, what: l.trial.What, Input: n.Input, Attempts: len(l.times), Watched: n.For, Span: last - l.times[0],
-		Fate: fateUnknown, NoPause: l.hasTightLoop(), Others: n.Others, HeldUp: n.HeldUp,
+		Fate: fateUnknown, NoPause: l.hasTightLoop(), Others: n.Others, HeldUp: n.HeldUp, dropped: n.Dropped,
 	}
 	wasTriedLately := f.Attempts > 1 && 2*(at-last) < n.For || f.Attempts == appnote.MostAttempts
 	switch {
 	case n.Done:
 		f.Fate = fateDoneEarly
 		f.isSettled = true
-	case n.Input == "" && wasTriedLately:
+	case n.Input == "" && wasTriedLately && !n.Dropped:
 		f.Fate = fateRetried
 	case n.Input == "":
 		f.Fate = fateEnded
@@ -145,6 +146,9 @@ func (f FailingInput) sentence() string {
 	}
 	if f.NoPause {
 		attempts += " without a pause"
+	}
+	if f.dropped {
+		return fmt.Sprintf("%s gets %s, and then leaves its queue.", format.UpperFirst(f.what), attempts)
 	}
 	switch f.Fate {
 	case fateRetried:

@@ -91,10 +91,15 @@ const failsHere = "FAILS"
 func viewTrial(t ApplicationTrial, verdict checker.Verdict) trialView {
 	inputs := failedTrials(verdict)[t.Name]
 	allowed := slices.IndexFunc(verdict.Tolerated, func(x checker.Tolerated) bool { return slices.Contains(x.Trials, t.Name) })
+	isUndecided := slices.ContainsFunc(verdict.Undecided, func(u checker.Undecided) bool { return u.Trial == t.Name })
 	elsewhere := t.Step > 0 && t.Input != "" && !slices.Contains(inputs, t.Input) && !slices.Contains(inputs, "")
 	switch {
 	case !t.TookEffect:
 		return trialView{Label: t.What, Status: Inconclusive, Result: "(not reached)"}
+	case inputs == nil && t.Unfinished:
+		return trialView{Label: t.What, Status: Inconclusive, Result: "(not finished)"}
+	case inputs == nil && isUndecided:
+		return trialView{Label: t.What, Status: Inconclusive, Result: "(undecided)"}
 	case inputs == nil && allowed >= 0 && verdict.Tolerated[allowed].Promise == string(appnote.NoRepeat):
 		return trialView{Label: t.What, Status: Passed, Result: "(allowed repeat)"}
 	case inputs == nil && allowed >= 0:
@@ -146,11 +151,14 @@ func (a *Application) struck() (count int64) {
 }
 
 // trialCount returns the summary's line about the standard faults, or "" if none has begun. a may be nil.
-func (a *Application) trialCount() string {
+func (a *Application) trialCount(interrupted bool) string {
 	if a == nil || len(a.Trials) == 0 {
 		return ""
 	}
 	line := fmt.Sprintf("%s of %s took effect", format.Number(a.struck()), format.Counted(int64(len(a.Trials)), "standard fault"))
+	if interrupted && a.left > 0 {
+		line += fmt.Sprintf("; the run was interrupted with %s more to come", format.Number(int64(a.left)))
+	}
 	if a.OverBudget > 0 {
 		line += fmt.Sprintf("; the budget left %s more to other seeds", format.Number(int64(a.OverBudget)))
 	}

@@ -30,16 +30,22 @@ type Application struct {
 
 	FailingInputs []FailingInput `json:"failing_inputs,omitempty"` // the inputs that kept failing, with what became of them
 
-	input      workload.Input
-	programs   []string // names of the processes that are no stores
-	senderHung bool
-	caveats    []string // sentences about what differed from production, such as outside calls without an answer
-	begun      []string // the distinct names with which trials began
-	hangs      []int    // the indexes of the trials in which only TCP would have ended a silence, and late
-	tcpLimit   int64    // the longest time for which the application would have left it to TCP to end a silence
-	silence    int      // the index of that trial
-	learned    bool     // the run got as far as looking for steps
+	input        workload.Input
+	programs     []string                     // names of the processes that are no stores
+	waits        map[appnote.Wait]waitLengths // of the drain and the recovery; nil without standard faults
+	listsPending bool                         // the scenario has application.pending
+	senderHung   bool
+	caveats      []string // sentences about what differed from production, such as outside calls without an answer
+	begun        []string // the distinct names with which trials began
+	hangs        []int    // the indexes of the trials in which only TCP would have ended a silence, and late
+	tcpLimit     int64    // the longest time for which the application would have left it to TCP to end a silence
+	silence      int      // the index of that trial
+	left         int      // the number of standard faults that were still expected at the end of the history
+	learned      bool     // the run got as far as looking for steps
 }
+
+// waitLengths has the length of a wait in ns, and that of its extension if time is skipped.
+type waitLengths struct{ usual, long int64 }
 
 // ApplicationStep is one write that the application makes for an input.
 type ApplicationStep struct {
@@ -60,6 +66,7 @@ type ApplicationTrial struct {
 	Step       int    `json:"step,omitempty"`  // number of the step that it was aimed at
 	Input      string `json:"input,omitempty"` // the input that it met, if that is known
 	TookEffect bool   `json:"took_effect"`
+	Unfinished bool   `json:"unfinished,omitempty"` // whether the run ended before the fault's inputs and the recovery had been checked
 
 	Delay          int64  `json:"delay,omitempty"`           // the longest time in ns for which an input waited for its effect after the fault's end
 	DelayedInput   string `json:"delayed_input,omitempty"`   // that input
@@ -78,11 +85,13 @@ type ApplicationInstance struct {
 // applicationTally builds an Application.
 type applicationTally struct {
 	Application
-	service  map[string]string   // the program of each instance that is no store
-	handlers map[string][]string // by input, the last instance of each program that handled it
-	effects  map[string][]int64  // times of the effects by instance; "" has all of them
-	delays   delays
-	attempts attemptLog
+	service   map[string]string   // the program of each instance that is no store
+	handlers  map[string][]string // by input, the last instance of each program that handled it
+	effects   map[string][]int64  // times of the effects by instance; "" has all of them
+	delays    delays
+	attempts  attemptLog
+	following int  // the trials that were expected after the latest one
+	closes    bool // each trial ends with a note
 }
 
 func newApplicationTally(plan scenarios.Plan) *applicationTally {
@@ -97,6 +106,13 @@ func newApplicationTally(plan scenarios.Plan) *applicationTally {
 	}
 	for _, e := range a.Effects {
 		t.Effects = append(t.Effects, e.Name)
+	}
+	t.listsPending = len(a.Pending) > 0
+	if s := plan.Standard; s != nil {
+		t.waits = map[appnote.Wait]waitLengths{
+			appnote.DrainWait:    {plan.Phases.DrainWithin, s.Long.Drain},
+			appnote.RecoveryWait: {plan.RecoverWithin(), s.Long.Recovery},
+		}
 	}
 	t.delays.effects = t.Effects
 	t.delays.pending = map[string]*pendingInput{}
@@ -131,7 +147,11 @@ func (t *applicationTally) observe(e *history.Event) {
 		if n.Kind != appnote.RepeatsHidden { // the verdict has that one, where it matters
 			t.caveats = append(t.caveats, n.Text)
 		}
+	case appnote.Closed:
+		t.closeTrial()
 	case appnote.TrialBegan:
+		t.left = n.Following + 1
+		t.following = n.Following
 		if !slices.Contains(t.begun, n.Name) {
 			t.begun = append(t.begun, n.Name)
 		}
@@ -166,11 +186,22 @@ func (t *applicationTally) observe(e *history.Event) {
 }
 
 func (t *applicationTally) addTrial(trial appnote.Trial, tookEffect bool) {
+	t.left = t.following
 	if last := len(t.Trials) - 1; last >= 0 && t.Trials[last].Name == trial.Name {
+		t.Trials[last].Unfinished = t.closes
 		t.Trials[last].What = trial.What // the note corrects an earlier one
 		return
 	}
-	t.Trials = append(t.Trials, ApplicationTrial{Name: trial.Name, What: trial.What, Class: string(trial.ClassOrDefault()), Step: trial.Step, Input: trial.Input, TookEffect: tookEffect})
+	t.Trials = append(t.Trials, ApplicationTrial{Name: trial.Name, What: trial.What, Class: string(trial.ClassOrDefault()), Step: trial.Step, Input: trial.Input, TookEffect: tookEffect, Unfinished: t.closes})
+}
+
+// closeTrial records that the latest trial, or else the warm-up, is over.
+func (t *applicationTally) closeTrial() {
+	t.closes = true
+	t.left = t.following
+	for i := range t.Trials {
+		t.Trials[i].Unfinished = false
+	}
 }
 
 // addSilence records how long TCP would have taken to end the silence of the latest trial.

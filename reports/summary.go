@@ -192,7 +192,7 @@ func (s *summary) header() string {
 	if limit := run.Client.limit(); limit != "" {
 		b.WriteString(paragraph(limit))
 	}
-	if count := run.Application.trialCount(); count != "" {
+	if count := run.Application.trialCount(run.Partial); count != "" {
 		b.WriteString(paragraph(count))
 	} else if run.Faults != nil {
 		b.WriteString(run.Faults.text(s.shortMissed))

@@ -71,6 +71,7 @@ type VerdictFile struct {
 	Application  *Application          `json:"application,omitempty"`  // what was tested of the user's application
 	Classes      []checker.ClassResult `json:"classes,omitempty"`      // what that application has survived of each class of faults
 	Tolerated    []checker.Tolerated   `json:"tolerated,omitempty"`    // what went wrong in it without breaking a promise
+	Undecided    []checker.Undecided   `json:"undecided,omitempty"`    // what may have gone wrong in it
 	ExactRepeat  *ExactRepeat          `json:"exact_repeat,omitempty"` // the repeat of a failure that rests on a deadline, in a run that skips idle time
 	VM           *VM                   `json:"vm,omitempty"`           // the emulated machine, in the vm world
 }
@@ -126,6 +127,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 	if run.Application != nil {
 		file.Classes = verdict.Classes
 		file.Tolerated = verdict.Tolerated
+		file.Undecided = verdict.Undecided
 	}
 	if outcome == Passed {
 		file.Caveat = cmp.Or(run.Client.limit(), run.Application.gap())
@@ -149,6 +151,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 // Verdict returns the checker's verdict stored in the file.
 func (f VerdictFile) Verdict() checker.Verdict {
 	v := checker.Verdict{Status: checker.Status(f.Status), Reason: f.Caveat, Properties: f.Properties, Claims: f.Claims, Classes: f.Classes, Tolerated: f.Tolerated}
+	v.Undecided = f.Undecided
 	v.Hazards = f.Hazards
 	v.Gaps = gap.Of(f.NotTested, gap.NoEffect, gap.CommandFailed, gap.NoBacklog)
 	if f.Status == Passed { // the caveat of a pass is no reason

@@ -99,6 +99,9 @@ func (m *Machine) effectsAreFinal() bool {
 		a.waitsLong = false
 		m.do(Effect{Kind: AwaitEffects})
 	}
+	if a.settled && a.longWaitOver != nil {
+		m.trials.runner.EndDrain()
+	}
 	return a.settled
 }
 
@@ -110,12 +113,15 @@ func (m *Machine) warmUpTimedOut() {
 	}
 }
 
+// firstEffectLimit is the clause that tells the owner of a delayed job why the warm-up has not waited for it.
+const firstEffectLimit = "; its first effect must come within phases.warm_up.within, which is real time and at most 10m"
+
 // describeMissingEffects returns the error of a warm-up in which no input has had all its effects.
 func (m *Machine) describeMissingEffects() string {
 	within := fmt.Sprintf("within %d s, in which %d of its inputs were accepted", m.plan.Phases.WarmUpWithin/second, m.acks)
 	switch unseen := m.application.inputs.Unseen(); {
 	case len(unseen) == len(m.plan.Effects()):
-		return "the application had no effect " + within
+		return "the application had no effect " + within + firstEffectLimit
 	case len(unseen) == 0:
 		return "application.effects: the application had each effect " + within + ", but no input had all; list only the effects that every input has"
 	default:

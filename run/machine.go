@@ -448,13 +448,17 @@ type Progress struct {
 	Waiting        string // description of a long wait, such as "broker-1 to become ready"; "" if there is none
 	Trial          string // description of the standard fault in progress, or ""
 	TrialsLeft     int    // number of standard faults that are expected to follow it
+	Wait           Wait   // the long wait of the standard faults, once it has lasted a minute; zero if there is none
 }
+
+// Wait describes a long wait of the standard faults.
+type Wait = trials.Wait
 
 // Progress returns the run's current phase and counters.
 func (m *Machine) Progress() Progress {
 	return Progress{
 		Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.effective, Waiting: m.waiting(),
-		Trial: m.trials.runner.Current(), TrialsLeft: m.trials.runner.Left(),
+		Trial: m.trials.runner.Current(), TrialsLeft: m.trials.runner.Left(), Wait: m.trials.runner.Wait(),
 	}
 }
 

@@ -63,6 +63,10 @@ type serviceModel struct {
 	store   *storeModel // nil if no effect ever disappears
 	dedup   *dedupModel // nil if each delivery has an effect
 
+	evidence *evidenceModel // nil if the host sees only the backlog
+
+	listsLateAfter int64 // if it is not 0, a further effect of the check's input is found this long after each recovery
+
 	t        *testing.T
 	m        *Machine
 	now      int64
@@ -89,6 +93,8 @@ type serviceModel struct {
 	leased     []leasedInput
 	everLeased []string
 	cuts       []string // the long waits that were ended early
+	waits      []Wait   // the long waits that the progress has named
+	listsAt    int64    // see listsLateAfter
 }
 
 // modelClock says how much of the model's time is skipped.
@@ -206,10 +212,17 @@ func (s *serviceModel) tick() {
 	}
 	s.retries.tick(s)
 	s.store.tick(s)
+	s.evidence.tick(s)
+	if s.now == s.listsAt {
+		s.note(history.Event{What: history.NoteEffect, ID: "producer-1-" + strconv.Itoa(s.sent)})
+	}
+	if s.now%(10*second) == 0 {
+		s.noteWait()
+	}
 	s.deliver()
 	if s.now >= s.settleAt {
 		s.settleAt = s.now + second
-		s.events = append(s.events, Event{Kind: EffectsSettled, Slow: len(s.leased) > 0})
+		s.events = append(s.events, Event{Kind: EffectsSettled, Slow: len(s.leased) > 0 || s.evidence != nil && len(s.m.Inputs().Awaited()) > 0})
 	}
 	skipped := int64(0)
 	switch s.clock {
@@ -232,6 +245,14 @@ func (s *serviceModel) tick() {
 		for _, e := range fx.List {
 			s.execute(e)
 		}
+	}
+}
+
+func (s *serviceModel) noteWait() {
+	w := s.m.trials.runner.Wait()
+	isNew := w.For != "" && !slices.ContainsFunc(s.waits, func(o Wait) bool { return o.Began == w.Began })
+	if isNew {
+		s.waits = append(s.waits, w)
 	}
 }
 
@@ -354,6 +375,9 @@ func (s *serviceModel) execute(e Effect) {
 	case Write:
 		if e.Line.What == history.PhaseVerify {
 			s.note(history.Event{What: history.NoteEffectsFinal})
+		}
+		if e.Line.What == history.NoteAppRecovered && s.listsLateAfter > 0 {
+			s.listsAt = s.now + s.listsLateAfter
 		}
 		if e.Line.What != history.NoteTick {
 			s.write(scenarios.Harness, e.Line)
@@ -513,7 +537,7 @@ func (s *serviceModel) instruct(c *trials.Command) {
 	case trials.ResumeInputs:
 		s.settleAt = never
 	case trials.Assess:
-		s.note(history.AppNote(appnote.Outlook{Backlog: len(s.leased), BacklogKnown: true}))
+		s.note(history.AppNote(s.outlook()))
 	case trials.ReadInvariant:
 		s.note(history.AppNote(s.invariant(s)))
 	case trials.CutWait:
@@ -553,6 +577,7 @@ func (s *serviceModel) instruct(c *trials.Command) {
 	s.retries.instruct(s, c)
 	s.dedup.instruct(s, c)
 	s.store.instruct(s, c)
+	s.evidence.instruct(s, c)
 }
 
 // struck lists the names of the trials that took effect.

@@ -7,18 +7,19 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/edition"
 	"pestle/scenarios"
 )
 
 // standard returns the standard faults of a new plan, without the calls.
 func standard(only string) *scenarios.Standard {
-	return &scenarios.Standard{Hold: 6 * second, Outage: 10 * second, Only: only, Edition: 2, Skip: []string{scenarios.StandardCalls}}
+	return &scenarios.Standard{Hold: 6 * second, Outage: 10 * second, Only: only, Edition: edition.Latest, Skip: []string{scenarios.StandardCalls}}
 }
 
 // ofEdition returns the standard faults of a stored plan.
-func ofEdition(edition int) *scenarios.Standard {
+func ofEdition(number int) *scenarios.Standard {
 	s := standard("")
-	s.Edition = edition
+	s.Edition = number
 	return s
 }
 

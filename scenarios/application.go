@@ -58,6 +58,8 @@ type Application struct {
 	DeadLetters *DeadLetters `json:"dead_letters,omitempty"` // Where the inputs that it gives up are, or nil.
 
 	Invariant []string `json:"invariant,omitempty"` // Command that prints what is wrong in the application's data, or nil.
+
+	Pending []string `json:"pending,omitempty"` // Command that prints the ids of the inputs that still wait in its queue, or nil.
 }
 
 const (
@@ -103,7 +105,7 @@ func applicationKeys() []form.Key {
 	}, outsideKeys(), nameKeys(), sendKeys(), serviceKeys(), projectApplicationKeys(), []form.Key{
 		{Path: "application.guarantee", Shape: form.Choice, Choices: guarantees(), Default: history.EffectsAtLeastOnce, About: "How many effects an input may have. With exactly-once it has one, even if a producer's retry stored it twice. With once-per-copy, such an input may have one effect for each copy, as with Kafka's transactions."},
 		{Path: "application.order", Shape: form.Choice, Choices: []string{"none", "by-key"}, Default: "none", About: "With by-key, inputs with the same key must have their first effects in the order in which they were published."},
-	}, invariantKeys(), promiseKeys()))
+	}, invariantKeys(), promiseKeys(), pendingKeys()))
 }
 
 // applicationOf returns the application of a scenario, or nil. Its directory and environment
@@ -127,7 +129,7 @@ func applicationOf(v form.Values) *Application {
 		Command: v.List("application.command", nil), Instances: int(v.Number("application.instances")), Channel: cmp.Or(v.Text("application.group"), v.Text("application.channel")),
 		Input: inputOf(v), Send: sendOf(v), DeadLetters: deadLettersOf(v),
 		Prepare: v.List("application.prepare", nil), Guarantee: v.Text("application.guarantee"), OrderByKey: v.Text("application.order") == "by-key",
-		Invariant: v.List(invariantKey, nil),
+		Invariant: v.List(invariantKey, nil), Pending: v.List(pendingKey, nil),
 	}
 	a.readEffects(v)
 	return a
@@ -261,7 +263,7 @@ func (s Scenario) checkBuiltin() error {
 	if kind, _ := s.Target.Describe(); !kind.Copier {
 		return s.contradiction("application.builtin", "cannot be used with %s, for which Pestle has no copier; name a program in application.command", s.Target.Kind)
 	}
-	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes", "service", "stores", "in_memory", "effects.service", "promises", "invariant", "dead_letters", "effects.calls", "outside"} {
+	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes", "service", "stores", "in_memory", "effects.service", "promises", "invariant", "dead_letters", "pending", "effects.calls", "outside"} {
 		if path := form.Join(applicationKey, key); s.hasKey(path) {
 			return s.contradiction(path, "cannot be used with application.builtin; remove one of them")
 		}
@@ -320,5 +322,8 @@ func (a *Application) describe(b *strings.Builder) {
 	}
 	if len(a.Invariant) > 0 {
 		fmt.Fprintf(b, "          invariant checked by %q\n", strings.Join(a.Invariant, " "))
+	}
+	if len(a.Pending) > 0 {
+		fmt.Fprintf(b, "          pending inputs listed by %q\n", strings.Join(a.Pending, " "))
 	}
 }

@@ -300,6 +300,7 @@ func (a *Application) placeholderUses() []placeholderUse {
 		{"application.env", true, slices.Sorted(maps.Values(a.Env))},
 		{"application.prepare", hasCommand, a.Prepare},
 		{invariantKey, hasCommand, a.Invariant},
+		{pendingKey, hasCommand, a.Pending},
 		{deadLettersKey + ".command", hasCommand, a.DeadLetterCommand()},
 	}
 	for i, e := range a.effects() {

@@ -203,7 +203,7 @@ func phaseKeys() []form.Key {
 		{Path: "phases.quiet.every", Shape: form.Duration, Lo: minQuiet, Hi: maxChaos, Default: "18s", About: "The time from the start of the chaos phase to the first quiet window (a period without faults), and between the starts of consecutive windows."},
 		{Path: "phases.quiet.for", Shape: form.Duration, Lo: minQuiet, Hi: maxChaos, Default: "12s", About: "The length of a quiet window (a period without faults). A window that would end after the chaos phase is left out."},
 		{Path: "phases.recovery", To: "phases.recovery", Shape: form.Duration, Lo: minRecovery, Hi: maxRecovery, About: "The time limit of the progress checks: during a quiet window (a period without faults), the system is expected to acknowledge a send and deliver a message within this time. The default is 8s (40s with compose or target.image), or two thirds of the window if that is shorter. With those keys and none of chaos, quiet and recovery, the chaos phase lasts 90s, its last 44s are quiet, and this limit is 40s."},
-		{Path: "phases.drain", To: "phases.drain_within", Shape: form.Duration, Lo: minDrain, Hi: maxDrain, Default: "1m", About: "The time limit for the backlog to reach zero after all faults are healed. A missing effect of an application is then awaited for the same time."},
+		{Path: "phases.drain", To: "phases.drain_within", Shape: form.Duration, Lo: minDrain, Hi: maxDrain, Default: "1m", About: "The time limit for the backlog to reach zero after all faults are healed. A missing effect of an application is then awaited for the same time. With faults: standard, the default is 65m, or 70s if time cannot be skipped, so a value below 65m shortens that wait."},
 	}, readReplicasKeys()...)
 }
 

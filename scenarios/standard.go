@@ -278,6 +278,10 @@ func (p Plan) writeStandard(b *strings.Builder) {
 	if s.Budget > 0 {
 		fmt.Fprintf(b, "  the essential ones, and this seed's share of the others within a budget of %s\n", form.FormatDuration(s.Budget))
 	}
+	hold := form.FormatDuration(s.Hold)
+	if s.Long.Hold > s.Hold {
+		hold += ", or up to " + form.FormatDuration(s.Long.Hold) + " until its input is delivered again"
+	}
 	peerOutages := ""
 	if edition.Decode(s.Edition).PeerOutages {
 		peerOutages = "; it and every other peer get short and long outages"
@@ -286,7 +290,7 @@ func (p Plan) writeStandard(b *strings.Builder) {
 		{StandardOutages, "the brokers are away for 1s and for " + form.FormatDuration(max(s.Outage, s.Long.Outage)) + ", while the application is idle and while it is busy"},
 		{StandardStores, "each store gets a " + string(p.StoreCrash()) + " after an effect, and under load" + peerOutages},
 		{StandardCalls, "each call for an input fails: its connection is reset or goes silent, or its reply is lost, late or an error"},
-		{StandardSteps, "at each write for an input: a kill before it and after it, a kill of its child process, and a hold of " + form.FormatDuration(s.Hold)},
+		{StandardSteps, "at each write for an input: a kill before it and after it, a kill of its child process, and a hold of " + hold},
 		{StandardDeployments, "each program is stopped under steady load and at each step"},
 		{StandardJoins, "a further instance of each program joins and leaves under load"},
 		{StandardRestarts, "each program is stopped and killed under load"},

@@ -89,6 +89,14 @@ func (s Scenario) addTime(p *Plan) {
 	}
 }
 
+// describeWait returns the length of a wait that the plan may extend.
+func (p Plan) describeWait(usual, long int64) string {
+	if long <= usual || !p.SkipsTime() {
+		return form.FormatDuration(max(usual, long))
+	}
+	return form.FormatDuration(long) + " (" + form.FormatDuration(usual) + " if time cannot be skipped)"
+}
+
 func (s *Standard) validateTime() error {
 	if s.Time != "" && !slices.Contains(timeModes(), s.Time) {
 		return fmt.Errorf("standard.time: must be skip, exact or real, not %.40q", s.Time)

@@ -169,14 +169,16 @@ func (p Plan) writeParts(b *strings.Builder) {
 		fmt.Fprintf(b, "          other users: %d unread messages, %d stalled uploads\n", n.Backlog, n.Stalled)
 	}
 	ph, chaos := p.Phases, form.FormatDuration(p.Phases.Chaos)
+	drain := form.FormatDuration(ph.DrainWithin)
 	if p.Standard != nil {
 		chaos = "until the last fault"
+		drain = p.describeWait(ph.DrainWithin, p.Standard.Long.Drain)
 	}
 	if ph.ReadReplicas {
 		chaos += ", a read of each replica"
 	}
 	fmt.Fprintf(b, "phases    warm-up %d acks within %s, chaos %s, drain within %s\n",
-		ph.WarmUpAcks, form.FormatDuration(ph.WarmUpWithin), chaos, form.FormatDuration(ph.DrainWithin))
+		ph.WarmUpAcks, form.FormatDuration(ph.WarmUpWithin), chaos, drain)
 }
 
 // formatRanges formats the first few ranges of message counters.

@@ -30,6 +30,7 @@ type display struct {
 
 	dir   string   // the directory of the run, as the user would type it; "" if the run is not kept
 	found []string // the fingerprints of the findings that have been printed
+	waits waitLog
 }
 
 func newDisplay(out io.Writer) *display {
@@ -85,18 +86,19 @@ func (d *display) notes(text string) {
 	}
 }
 
-// findings prints those up to latest that are new. The summary is not shortened to make room for them.
-func (d *display) findings(latest *driver.Finding) {
+// findings prints those up to latest that are new, each after a label and followed by a remark. The summary
+// is not shortened to make room for them.
+func (d *display) findings(latest *driver.Finding, label, remark string) {
 	if latest == nil || d.dir == "" || slices.Contains(d.found, latest.Fingerprint) {
 		return
 	}
-	d.findings(latest.Earlier)
+	d.findings(latest.Earlier, label, remark)
 	d.found = append(d.found, latest.Fingerprint)
 	which := "--all-faults"
 	if latest.Trial != "" {
 		which = "--only " + format.Quoted(latest.Trial)
 	}
-	d.Line("found      %s.", format.Printable(format.UpperFirst(latest.Text)))
+	d.Line("%-10s %s.%s", label, format.Printable(format.UpperFirst(latest.Text)), remark)
 	d.Line("           %s %s", page.ReplayCommand(d.dir), format.Printable(which))
 	if len(d.found) == 1 {
 		d.Line("           The run goes on. Ctrl-C ends it, and writes the report.")
@@ -105,7 +107,11 @@ func (d *display) findings(latest *driver.Finding) {
 
 // progress shows a run's findings and progress. Updates within one phase are rate-limited.
 func (d *display) progress(p driver.Progress) {
-	d.findings(p.Found)
+	d.findings(p.Found, "found", "")
+	d.findings(p.Suspected, "suspected", " This may still clear; until then, the fault does not count as passed.")
+	if d.waits.isNews(p.Wait) && !d.Terminal {
+		d.Line("waiting    %s", describeWait(p.Wait))
+	}
 	if d.brief && !d.Terminal {
 		if p.Elapsed < briefDelay { // a new run of the same command starts over
 			d.reported = 0
@@ -145,13 +151,23 @@ func waitingFor(p driver.Progress) string {
 	switch {
 	case p.Waiting != "":
 		doing = "waiting for " + p.Waiting
+	case p.Wait.For != "":
+		doing = strings.TrimSuffix("waiting "+describeWait(p.Wait)+"; "+countFaultsLeft(p), "; ")
 	case p.Trial != "":
-		doing = format.Counted(int64(p.TrialsLeft)+1, "fault") + " left, now " + p.Trial
+		doing = countFaultsLeft(p) + ", now " + p.Trial
 	}
 	if p.Failed != "" {
 		return strings.TrimSuffix("FAILS "+p.Failed+"; "+doing, "; ")
 	}
 	return doing
+}
+
+// countFaultsLeft counts the standard fault in progress and those after it. It returns "" between faults.
+func countFaultsLeft(p driver.Progress) string {
+	if p.Trial == "" {
+		return ""
+	}
+	return format.Counted(int64(p.TrialsLeft)+1, "fault") + " left"
 }
 
 // campaign shows a campaign's progress. Updates are rate-limited.

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"pestle/run"
 	"pestle/run/driver"
 )
 
@@ -41,6 +44,39 @@ func TestEachFindingIsPrintedOnceWithItsReplay(t *testing.T) {
            The run goes on. Ctrl-C ends it, and writes the report.
 found      An effect has no input.
            pestle replay runs/app --all-faults
+`
+	if out.String() != want {
+		t.Errorf("got\n%swant\n%s", &out, want)
+	}
+}
+
+func TestASuspicionSaysThatItMayClear(t *testing.T) {
+	var out strings.Builder
+	show := newRunDisplay(&out, false)
+	show.dir = "runs/app"
+	show.progress(driver.Progress{Suspected: &driver.Finding{Fingerprint: "no-loss@crash", Text: "an effect is late", Trial: "kill/db"}})
+	const want = `suspected  An effect is late. This may still clear; until then, the fault does not count as passed.
+           pestle replay runs/app --only kill/db
+`
+	if !strings.HasPrefix(out.String(), want) {
+		t.Errorf("got\n%swant\n%s", &out, want)
+	}
+}
+
+func TestALogNamesTheFirstLongWaitAndAMuchLongerOne(t *testing.T) {
+	const minute = int64(time.Minute)
+	var out strings.Builder
+	show := newRunDisplay(&out, false)
+	for i, minutes := range []int64{2, 2, 3, 65} {
+		var progress driver.Progress
+		for lasted := int64(1); lasted <= minutes; lasted++ {
+			progress.Wait = run.Wait{Kind: "drain", For: fmt.Sprint("input ", i), Began: int64(i + 1), Lasted: lasted * minute, Limit: 65 * minute}
+			show.progress(progress)
+		}
+		show.progress(driver.Progress{})
+	}
+	const want = `waiting    for input 0 (1 of up to 65 min)
+waiting    for input 3 (6 of up to 65 min)
 `
 	if out.String() != want {
 		t.Errorf("got\n%swant\n%s", &out, want)

@@ -107,4 +107,6 @@ type CaveatKind string
 const (
 	RepeatsHidden   CaveatKind = "repeats-hidden"   // the listing of the effects cannot show a repeat
 	SignalSwallowed CaveatKind = "signal-swallowed" // a wrapper does not pass SIGTERM on to the service
+
+	PendingIncomplete CaveatKind = "pending-incomplete" // application.pending has failed, or has left out an unfinished input
 )

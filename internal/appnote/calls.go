@@ -50,6 +50,13 @@ type Attempted struct {
 	Input    string // "" for a malformed input
 }
 
+// Copied says that an instance has written a malformed input, or data that may hide it. The input may
+// therefore return after the broker has dropped it.
+type Copied struct {
+	isNote
+	Instance string
+}
+
 // MostAttempts is the number of attempts at one input after which no more are counted.
 const MostAttempts = 1000
 
@@ -61,6 +68,8 @@ type Watched struct {
 	Others int  // the inputs that were sent while a valid input kept failing
 	HeldUp int  // those of them whose effects did not come in time
 	Done   bool // the valid input has had its effect all the same
+
+	Dropped bool // the count has ended because the broker no longer has the malformed input
 }
 
 // Hung says that the service did not work for as long as a connection was silent, which was for the
@@ -71,4 +80,5 @@ type Hung struct {
 	isNote
 	Instance, Input string // "" if the silence was not aimed at a step
 	For             int64
+	OnlyInput       bool // the instance went on with other inputs
 }

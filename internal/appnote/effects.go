@@ -48,6 +48,7 @@ type EffectsFinal struct {
 	Backlog        int // the messages that the brokers held for the service and its output
 	BacklogUnknown bool
 	Malformed      int   // the malformed inputs that they held beside those
+	Listed         int   // the part of Backlog that application.pending lists
 	SteadyFor      int64 // for how long neither the effects nor the backlog had changed
 }
 
@@ -96,6 +97,9 @@ type Located struct {
 	Where string // a noun phrase, such as `the list "jobs" of Redis`
 	As    Keeping
 }
+
+// PendingList is Located.Where for an input that application.pending lists.
+const PendingList = "the list of application.pending"
 
 // Keeping says how a queue or store keeps an input.
 type Keeping string

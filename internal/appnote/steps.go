@@ -47,5 +47,13 @@ type Overtaken struct {
 	Instance string
 }
 
+// Blocked says that an instance has worked on no input since one of its threads was held, and that the
+// broker has taken that thread's input back: the instance has received it again, or has lost its connections.
+type Blocked struct {
+	isNote
+	Instance string
+	CutOff   bool // the brokers have closed all connections of the instance, which has written nothing
+}
+
 // ChildKilled says that the process of the held thread was killed.
 type ChildKilled struct{ isNote }

@@ -22,6 +22,7 @@ func (t Trial) ClassOrDefault() Class {
 type TrialBegan struct {
 	isNote
 	Trial
+	Following int // the number of trials that are expected after it; 0 in the histories of releases up to 0.7.0
 }
 
 // Struck says that a trial's fault has taken effect. A second note for the same trial corrects
@@ -48,14 +49,15 @@ type Undecided struct {
 	Input string
 }
 
-// Outlook says how the run stands while no fault is active. Only release 0.6.0 sets Failed and Missing.
+// Outlook says how the run stands while no fault is active. Only release 0.6.0 sets Missing.
 type Outlook struct {
 	isNote
-	Failed  bool   // a property is violated
+	Failed  bool   // a property is violated; release 0.7.0 never sets this
 	Missing string // an accepted input that has had no effect and has not been set aside, or ""
 
 	Backlog      int // the messages that the brokers hold for the service
 	BacklogKnown bool
+	Vacant       bool // the backlog is unknown, but a search of the brokers' data finds no finished input in a queue
 }
 
 // OverBudget says that some trials are left out, because they do not fit into the budget.

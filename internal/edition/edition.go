@@ -8,7 +8,7 @@
 package edition
 
 // Latest is the edition of a new plan.
-const Latest = 2
+const Latest = 3
 
 // Switches lists what the editions have added. The zero value is edition 0, of release 0.5.0, and also
 // describes a plan without standard faults.
@@ -31,6 +31,9 @@ type Switches struct {
 	DeadLetterWatch bool // a dead letter ends the wait for its effect
 	ProvenPromises  bool // a promise without evidence makes the run inconclusive
 	TrustedWaits    bool // a failure after an ample wait is not repeated with exact jumps
+
+	// Edition 3.
+	EarlyEnds bool // a wait ends on evidence that it can show nothing more
 }
 
 // Decode returns the switches of an edition in 0..Latest.
@@ -53,6 +56,9 @@ func Decode(number int) (s Switches) {
 		s.DeadLetterWatch = true
 		s.ProvenPromises = true
 		s.TrustedWaits = true
+	}
+	if number >= 3 {
+		s.EarlyEnds = true
 	}
 	return s
 }

@@ -32,8 +32,8 @@ func (l *runner) openApplication(ctx context.Context) (err error) {
 		ReleaseClock: l.releaseClock, Unskipped: l.unskipped(), Inputs: l.machine.Inputs(),
 		Loop: app.Loop{
 			Callbacks: l.callbacks, Enqueue: l.enqueue, Check: l.check, Block: l.whileTicking,
-			Failed: l.hasFailed,
-			Note:   func(e history.Event) { l.check(l.history.note(e)) },
+			Failed: l.hasFailed, HasFinding: func() bool { return l.found != nil },
+			Note: func(e history.Event) { l.check(l.history.note(e)) },
 		},
 	})
 	return err

@@ -85,6 +85,7 @@ type Progress struct {
 	Skipped        time.Duration // idle time that has been skipped; Elapsed is real time, and does not have it
 	Failed         string        // with standard faults, a property that is certain to be violated, or ""
 	Found          *Finding      // with standard faults, the latest finding, or nil
+	Suspected      *Finding      // with standard faults, the latest suspicion that may still clear, or nil; it has no Property
 }
 
 // Outcome holds the results of a run that are not in its history.
@@ -164,6 +165,7 @@ type runner struct {
 	releaseClock    func()
 	written         *filewatch.Watcher // has a value after a history or a log was written; nil unless time is skipped
 	found           *Finding           // the latest, or nil
+	suspected       *Finding           // the latest suspicion, or nil
 	version         string
 	failed          error
 	booted          bool // the boot phase is over
@@ -372,6 +374,7 @@ func (l *runner) reportProgress() {
 	} else {
 		p.Failed = l.found.firstProperty()
 		p.Found = l.found
+		p.Suspected = l.suspected
 	}
 	l.Progress(p)
 }

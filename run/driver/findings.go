@@ -2,12 +2,14 @@ package driver
 
 import (
 	"cmp"
+	"slices"
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/appnote"
 )
 
-// This file picks up the violations of a run with standard faults while it is in progress.
+// This file picks up the violations and suspicions of a run with standard faults while it is in progress.
 
 // Finding is the first example of one cause of violations. A Finding never changes.
 type Finding struct {
@@ -31,10 +33,10 @@ func (f *Finding) firstProperty() string {
 	return cmp.Or(f.Earlier.firstProperty(), f.Property)
 }
 
-// with returns the latest finding after the new ones of a verdict have been added. f may be nil.
-func (f *Finding) with(verdict checker.Verdict) *Finding {
+// with returns the latest finding after the new ones of some properties have been added. f may be nil.
+func (f *Finding) with(properties []checker.Property) *Finding {
 	latest := f
-	for _, p := range verdict.Properties {
+	for _, p := range properties {
 		for _, v := range p.Violations {
 			if fingerprint := v.Identify(p.Slug).Fingerprint; !latest.has(fingerprint) {
 				latest = &Finding{Property: p.Slug, Fingerprint: fingerprint, Text: cmp.Or(v.Headline, v.Detail), Trial: v.Trial, Earlier: latest}
@@ -44,8 +46,33 @@ func (f *Finding) with(verdict checker.Verdict) *Finding {
 	return latest
 }
 
-// sink passes an event to Options.Sink. A check of an instance can take a violation back, so it looks
-// for findings only at the events between two standard faults.
+// withSuspicions is like with, for the first suspicion about each promise and class of faults. A class that
+// has broken the promise gets none, because its further trials do not wait in full.
+func (f *Finding) withSuspicions(verdict checker.Verdict) *Finding {
+	latest := f
+	for _, u := range verdict.Undecided {
+		key := u.Promise + "@" + u.Class
+		if u.Promised && !latest.has(key) && !isBroken(verdict, u) {
+			latest = &Finding{Fingerprint: key, Text: u.Text, Trial: u.Trial, Earlier: latest}
+		}
+	}
+	return latest
+}
+
+// isBroken reports whether the promise of a suspicion is already violated for its class.
+func isBroken(verdict checker.Verdict, u checker.Undecided) bool {
+	return slices.ContainsFunc(verdict.Classes, func(row checker.ClassResult) bool {
+		cell := row.NoLoss
+		if u.Promise == string(appnote.Recovery) {
+			cell = row.Recovery
+		}
+		return row.Class == u.Class && cell.Status == checker.CellViolated
+	})
+}
+
+// sink passes an event to Options.Sink. A check of one instance can take a loss or that instance's stall
+// back, so those are picked up only between two standard faults. A hang, and a stall of the whole
+// application, are final at once.
 func (l *runner) sink(e *history.Event) error {
 	if err := l.Sink(e); err != nil {
 		return err
@@ -55,15 +82,28 @@ func (l *runner) sink(e *history.Event) error {
 	}
 	switch e.What {
 	case history.NoteAppTrial, history.NoteAppClosed, history.NoteAppDrained, history.PhaseHeal:
-		l.found = l.found.with(l.Verdict())
+		verdict := l.Verdict()
+		l.found = l.found.with(verdict.Properties)
+		l.suspected = l.suspected.withSuspicions(verdict)
+	case history.NoteAppHung:
+		l.pickUpStalls()
+	case history.NoteAppStalled:
+		if e.Target == "" {
+			l.pickUpStalls()
+		}
 	}
 	return nil
+}
+
+func (l *runner) pickUpStalls() {
+	isOther := func(p checker.Property) bool { return p.Slug != checker.ApplicationProgress }
+	l.found = l.found.with(slices.DeleteFunc(l.Verdict().Properties, isOther))
 }
 
 // hasFailed reports whether a violation is certain. Call it only while no fault is active.
 func (l *runner) hasFailed() bool {
 	if l.found == nil && l.Plan.Standard != nil && l.Verdict != nil {
-		l.found = l.found.with(l.Verdict())
+		l.found = l.found.with(l.Verdict().Properties)
 	}
 	return l.found != nil
 }

@@ -38,3 +38,50 @@ func TestFindingsAreCollectedBetweenFaultsOnceForEachCause(t *testing.T) {
 		}
 	}
 }
+
+// runnerWith returns a runner with standard faults whose verdict is fixed.
+func runnerWith(verdict checker.Verdict) *runner {
+	l := &runner{}
+	l.Plan.Standard = &scenarios.Standard{}
+	l.Sink = func(*history.Event) error { return nil }
+	l.Verdict = func() checker.Verdict {
+		v := verdict
+		v.Properties = slices.Clone(v.Properties)
+		return v
+	}
+	return l
+}
+
+func TestOnlyAStallOfTheWholeApplicationIsAFindingAtOnce(t *testing.T) {
+	stall := checker.Property{Slug: checker.ApplicationProgress, Violations: []checker.Violation{{Code: "application-stopped-working"}}}
+	for instance, want := range map[string]bool{"": true, "application-2": false} {
+		l := runnerWith(checker.Verdict{Properties: []checker.Property{stall}})
+		if err := l.sink(&history.Event{Ev: history.Note, What: history.NoteAppStalled, Target: instance}); err != nil {
+			t.Fatal(err)
+		}
+		if got := l.found != nil; got != want {
+			t.Errorf("after the stall of %q, found is %v", instance, got)
+		}
+	}
+}
+
+func TestASuspicionIsPickedUpOnceForEachOpenPromise(t *testing.T) {
+	l := runnerWith(checker.Verdict{
+		Classes: []checker.ClassResult{{Class: "outage", NoLoss: checker.Cell{Status: checker.CellViolated}}},
+		Undecided: []checker.Undecided{
+			{Trial: "kill/1", Class: "crash", Promise: "no-loss", Promised: true},
+			{Trial: "kill/2", Class: "crash", Promise: "no-loss", Promised: true},
+			{Trial: "outage/1", Class: "outage", Promise: "no-loss", Promised: true},
+			{Trial: "input/empty", Class: "bad-input", Promise: "no-loss"},
+		},
+	})
+	if err := l.sink(&history.Event{Ev: history.Note, What: history.NoteAppClosed}); err != nil {
+		t.Fatal(err)
+	}
+	if got := l.suspected; got == nil || got.Trial != "kill/1" || got.Earlier != nil {
+		t.Errorf("got the suspicions %+v", got)
+	}
+	if l.hasFailed() {
+		t.Error("a suspicion has failed the run")
+	}
+}

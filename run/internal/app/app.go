@@ -37,12 +37,13 @@ type Host interface {
 
 // Loop is the driver's main loop. Its functions are called only on that loop.
 type Loop struct {
-	Callbacks chan<- func()       // the loop runs the functions that other goroutines send here
-	Note      func(history.Event) // writes a line to the harness's history
-	Enqueue   func(run.Event)     // passes an event to the run's state machine
-	Check     func(error)         // ends the run with an error, unless that is nil
-	Block     func(work func())   // runs slow work to its end, and meanwhile keeps the history alive
-	Failed    func() bool         // reports whether a violation is certain by now
+	Callbacks  chan<- func()       // the loop runs the functions that other goroutines send here
+	Note       func(history.Event) // writes a line to the harness's history
+	Enqueue    func(run.Event)     // passes an event to the run's state machine
+	Check      func(error)         // ends the run with an error, unless that is nil
+	Block      func(work func())   // runs slow work to its end, and meanwhile keeps the history alive
+	Failed     func() bool         // reports whether a violation is certain by now
+	HasFinding func() bool         // is like Failed, but counts only the findings so far, and may be called during a trial
 }
 
 // Options configures an App.
@@ -80,6 +81,7 @@ type App struct {
 	tracing   tracing
 	clock     clock
 	invariant invariant
+	views     queueViews
 }
 
 // Open returns the plan's service, or nil if it has none. It makes sure that the service's store is

@@ -19,7 +19,7 @@ func (a *App) noteOverdue(ids []string) {
 		found, err = a.findMissing()
 	})
 	for _, id := range ids {
-		if err != nil { // the input may be among the dead letters
+		if err != nil { // the input may be pending, or among the dead letters
 			a.note(appnote.Undecided{Input: id})
 			continue
 		}
@@ -31,7 +31,7 @@ func (a *App) noteOverdue(ids []string) {
 				a.note(l)
 			}
 		}
-		a.note(appnote.Overdue{Input: id, Backlog: int(backlog.Messages), BacklogUnknown: !backlog.Known})
+		a.note(appnote.Overdue{Input: id, Backlog: int(backlog.Messages - backlog.Listed), BacklogUnknown: !backlog.Known})
 	}
 }
 
@@ -40,5 +40,6 @@ func (a *App) noteOverdue(ids []string) {
 func (a *App) noteOutlook() {
 	var backlog effects.Backlog
 	a.Loop.Block(func() { backlog = a.askBacklog(a.background) })
-	a.note(appnote.Outlook{Backlog: int(backlog.Messages), BacklogKnown: backlog.Known})
+	isVacant := !backlog.Known && a.looksVacant()
+	a.note(appnote.Outlook{Backlog: int(backlog.Messages), BacklogKnown: backlog.Known, Vacant: isVacant, Failed: a.Loop.HasFinding()})
 }

@@ -46,6 +46,7 @@ type reading struct {
 	stirredAt   time.Time     // when there was last a sign of work
 	stirred     chan struct{} // has a value if the poller has not seen that sign
 
+	crowded  atomic.Bool        // many effects were awaited at that sign; the poller reads this field
 	draining atomic.Bool        // the backlog is to be polled too; the poller reads this field
 	stop     context.CancelFunc // nil until the reading has begun
 	readers  sync.WaitGroup
@@ -210,17 +211,24 @@ func (a *App) recordPoll(p poll) {
 	}
 }
 
-// askBacklog asks the brokers how many messages they hold for the service, and for the reader of
-// its output.
+// askBacklog asks how many messages wait for the service, and for the reader of its output.
 func (a *App) askBacklog(ctx context.Context) effects.Backlog {
+	b := a.withPending(ctx, a.surveyInputs(ctx))
+	ctx, cancel := wait.WithTimeout(ctx, surveyWithin)
+	defer cancel()
+	for _, e := range a.inTopics() {
+		unread, known := a.System.Survey(ctx, a.Cluster.Members(), e.Output).Left[scenarios.OutputChannel]
+		b.Messages += unread
+		b.Known = b.Known && known
+	}
+	return b
+}
+
+// surveyInputs asks the brokers how many messages they hold for the service.
+func (a *App) surveyInputs(ctx context.Context) effects.Backlog {
 	ctx, cancel := wait.WithTimeout(ctx, surveyWithin)
 	defer cancel()
 	messages, known := a.System.Survey(ctx, a.Cluster.Members(), a.Plan.Workload.Topic).Left[a.spec.Channel]
-	for _, e := range a.inTopics() {
-		unread, unreadKnown := a.System.Survey(ctx, a.Cluster.Members(), e.Output).Left[scenarios.OutputChannel]
-		messages += unread
-		known = known && unreadKnown
-	}
 	return effects.Backlog{Messages: messages, Known: known}
 }
 
@@ -249,9 +257,10 @@ func (a *App) Finish() {
 		a.note(appnote.EffectsUnknown{Why: err.Error()})
 		return
 	}
+	a.checkPendingWorks()
 	r := &a.reading
 	a.note(appnote.EffectsFinal{
 		Backlog: int(r.backlog.Messages), BacklogUnknown: !r.backlog.Known, SteadyFor: int64(r.ledger.SteadyFor(time.Now())),
-		Malformed: r.malformed,
+		Malformed: r.malformed, Listed: int(r.backlog.Listed),
 	})
 }

@@ -158,6 +158,9 @@ func (a *App) emptyStore() error {
 	if err := a.checkNoDeadLetters(); err != nil {
 		return err
 	}
+	if err := a.checkNonePending(); err != nil {
+		return err
+	}
 	return a.checkNoEffects()
 }
 

@@ -28,7 +28,7 @@ func CheckPrograms(plan scenarios.Plan) error {
 		return err
 	}
 	site := systems.Site{Dir: "/", Nodes: []systems.Node{{Endpoints: systems.Endpoints{TCP: "127.0.0.1:1"}}}}
-	commands := map[string][]string{"prepare": a.Prepare, "invariant": a.Invariant, "dead_letters.command": a.DeadLetterCommand()}
+	commands := map[string][]string{"prepare": a.Prepare, "invariant": a.Invariant, "pending": a.Pending, "dead_letters.command": a.DeadLetterCommand()}
 	for _, e := range plan.Effects() {
 		commands[strings.TrimPrefix(effects.CommandKey(e), "application.")] = e.List
 	}

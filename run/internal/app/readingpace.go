@@ -22,6 +22,10 @@ const (
 	// otherwise the second.
 	awaitedPause, idlePause = 100 * time.Millisecond, 30 * time.Second
 	longestPause            = 10 * time.Minute
+
+	// If a long wait is for more inputs than crowd, they usually return one by one. A reading then follows a
+	// sign of work only after crowdPause, and finds several effects.
+	crowd, crowdPause = 8, 2 * time.Second
 )
 
 // stirReading has the effects read soon, because of a sign of work on an input that may be "".
@@ -33,6 +37,7 @@ func (a *App) stirReading(input string) {
 	if r.lazy || !a.Skips() {
 		return
 	}
+	r.crowded.Store(a.clock.coarse && len(a.Inputs.Awaited()) > crowd)
 	r.stirredAt = time.Now()
 	r.wake()
 }
@@ -78,6 +83,9 @@ func (r *reading) awaitReading(ctx context.Context, pause time.Duration) bool {
 	case <-ctx.Done():
 	case <-wait.After(pause):
 	case <-r.stirred:
+		if r.crowded.Load() {
+			wait.Sleep(ctx, crowdPause)
+		}
 		awaitSleep(ctx)
 		select {
 		case <-r.stirred: // the reading covers it too

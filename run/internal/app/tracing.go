@@ -29,6 +29,8 @@ type tracing struct {
 	armings int               // counts the commands that arm or release a step, so that a late hit is ignored
 	held    string            // the instance with a held thread that no other thread has overtaken, or ""
 
+	seenConnected []uint64 // the sockets of a held instance, of which one was last seen to be connected to a broker
+
 	malformed uint64        // the number of malformed inputs that have been requested
 	requested atomic.Uint64 // the number of inputs that the producers were asked for; the watcher reads it
 }
@@ -135,6 +137,10 @@ func (a *App) Instruct(c *trials.Command) {
 		a.reading.ledger.GiveUp()
 	case trials.Assess:
 		a.noteOutlook()
+	case trials.InspectHold:
+		a.inspectHold()
+	case trials.TestViews:
+		a.testViews(c.Name)
 	case trials.ReadInvariant:
 		a.readInvariant()
 	case trials.ReportOverdue:

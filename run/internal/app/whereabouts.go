@@ -2,6 +2,7 @@ package app
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"path/filepath"
@@ -51,7 +52,7 @@ func (a *App) checkNoDeadLetters() error {
 	return nil
 }
 
-// locateMissing notes where the inputs without an effect are. It fails if the dead letters that the
+// locateMissing notes where the inputs without an effect are. It fails if a list that the
 // scenario names cannot be read.
 func (a *App) locateMissing() error {
 	found, err := a.findMissing()
@@ -71,7 +72,8 @@ func (a *App) findMissing() ([]appnote.Located, error) {
 	for _, id := range dead {
 		found = append(found, appnote.Located{Input: id, Where: where, As: appnote.Failed})
 	}
-	return found, err
+	pending, pendingErr := a.locatePending()
+	return append(found, pending...), cmp.Or(err, pendingErr)
 }
 
 // isKept reports whether an input has been found in a place of the given kind.
@@ -92,7 +94,7 @@ func (a *App) gatherEvidence() whereabouts.Evidence {
 		e.Trace = a.tracing.watcher.Trace()
 	}
 	e.Signs = slices.DeleteFunc(e.Signs, func(s whereabouts.Sign) bool { return !ledger.Awaits(s.Input) })
-	a.searchBrokers(&e)
+	a.searchBrokers(&e, ledger.SoughtIn)
 	if !e.Listed {
 		a.searchFiles(&e)
 	}
@@ -100,7 +102,7 @@ func (a *App) gatherEvidence() whereabouts.Evidence {
 }
 
 // searchBrokers searches brokers that hold only this run's data. It asks each, because they may not share it.
-func (a *App) searchBrokers(e *whereabouts.Evidence) {
+func (a *App) searchBrokers(e *whereabouts.Evidence, idsIn func([]byte) []string) {
 	locator, ok := a.System.(systems.Locator)
 	if !ok || a.Plan.Target.Existing() {
 		return
@@ -109,7 +111,7 @@ func (a *App) searchBrokers(e *whereabouts.Evidence) {
 	defer cancel()
 	complete := true
 	for _, n := range a.Cluster.Members() {
-		found, err := locator.Locate(ctx, n, a.reading.ledger.SoughtIn)
+		found, err := locator.Locate(ctx, n, idsIn)
 		e.Found = append(e.Found, found...)
 		complete = complete && err == nil
 	}

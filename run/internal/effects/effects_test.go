@@ -93,11 +93,11 @@ func TestSettled(t *testing.T) {
 		missing   bool
 		after     int // seconds
 	}{
-		"all done":                                {often, Backlog{0, true}, false, 2},
-		"a late repeat would count":               {once, Backlog{0, true}, false, 5},
-		"an effect is missing, with no backlog":   {often, Backlog{0, true}, true, 30},
-		"an open delivery could repeat an effect": {once, Backlog{1, true}, false, 30},
-		"an open delivery changes nothing":        {often, Backlog{1, true}, false, 2},
+		"all done":                                {often, Backlog{Messages: 0, Known: true}, false, 2},
+		"a late repeat would count":               {once, Backlog{Messages: 0, Known: true}, false, 5},
+		"an effect is missing, with no backlog":   {often, Backlog{Messages: 0, Known: true}, true, 30},
+		"an open delivery could repeat an effect": {once, Backlog{Messages: 1, Known: true}, false, 30},
+		"an open delivery changes nothing":        {often, Backlog{Messages: 1, Known: true}, false, 2},
 		"the backlog is unknown":                  {once, Backlog{}, false, 8},
 	} {
 		l := newTestLedger(planWith(test.guarantee), func(appnote.Note) {})

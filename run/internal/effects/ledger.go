@@ -80,6 +80,7 @@ type placed struct {
 // reader of its output.
 type Backlog struct {
 	Messages int64
+	Listed   int64 // the part of Messages that application.pending lists
 	Known    bool
 }
 
@@ -281,7 +282,7 @@ func (l *Ledger) awaitsRepeats() bool { return l.repeatsCount && !l.repeatsWaite
 // repeatsCount says whether those inputs must not cause a repeat.
 func (l *Ledger) Resume(repeatsCount bool) {
 	l.repeatsWaited = !repeatsCount
-	l.earlier = l.backlog.Messages
+	l.earlier = l.backlog.Messages - l.backlog.Listed
 	l.drainFrom = time.Time{}
 }
 
@@ -290,7 +291,8 @@ func (l *Ledger) SentMalformed() { l.malformed++ }
 
 // WithoutMalformed returns a backlog without the malformed inputs, which a service may leave in its queue.
 func (l *Ledger) WithoutMalformed(b Backlog) Backlog {
-	b.Messages = max(b.Messages-l.malformed, min(b.Messages, l.earlier))
+	held := b.Messages - b.Listed
+	b.Messages = b.Listed + max(held-l.malformed, min(held, l.earlier))
 	return b
 }
 
@@ -341,6 +343,16 @@ func (l *Ledger) MissingIn(text []byte) (ids []string) {
 	for _, id := range distinctIDs(l.input, text) {
 		if l.Awaits(id.String()) && !slices.Contains(ids, id.String()) {
 			ids = append(ids, id.String())
+		}
+	}
+	return ids
+}
+
+// InputsIn returns all inputs that a record names.
+func (l *Ledger) InputsIn(record []byte) (ids []string) {
+	for _, e := range l.effectsIn(record) {
+		if e.id != "" {
+			ids = append(ids, e.id)
 		}
 	}
 	return ids

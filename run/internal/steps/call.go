@@ -42,6 +42,11 @@ type channel struct {
 func (c *call) connection() channel { return channel{c.life, c.Conn} }
 func (c *call) thread() channel     { return channel{c.life, uint64(c.TID)} }
 
+// isHidden reports whether a call writes data of which the harness has seen nothing, as with TLS.
+func (c *call) isHidden() bool {
+	return c.Op == tracer.Write && c.Size > 0 && len(c.Data) == 0 && !c.control
+}
+
 var (
 	journalSuffix = regexp.MustCompile(`[-.](journal|wal|shm)$`)
 	varyingPart   = regexp.MustCompile(`[0-9a-f-]{8,}|[0-9]+`)

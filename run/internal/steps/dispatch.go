@@ -30,9 +30,11 @@ func (w *Watcher) dispatchCall(l *launcher, c *call) {
 	if w.recording != nil && len(w.recording.calls) < maxSampleCalls {
 		w.recording.calls = append(w.recording.calls, c)
 	}
-	if w.held != nil && w.held.launcher == l && c.Op.Changes() {
-		w.held.othersWrote = true
+	if h := w.held; h != nil && h.launcher == l {
+		h.othersWrote = h.othersWrote || c.Op.Changes()
+		h.others.observe(c, h.input)
 	}
+	l.noteConnection(c)
 	w.routes.observe(c, !w.learned)
 	c.setsAside = w.asides.observe(c, !w.learned)
 	errorStep, reached := w.followFailure(l, c)
@@ -43,6 +45,7 @@ func (w *Watcher) dispatchCall(l *launcher, c *call) {
 	if attempt == nil {
 		attempt = w.countRead(c)
 	}
+	copied := w.noteCopy(c)
 	if c.Waiting && reached == nil && !failed {
 		l.send(tracer.Resume, c.TID)
 	}
@@ -50,7 +53,7 @@ func (w *Watcher) dispatchCall(l *launcher, c *call) {
 	for _, input := range handled {
 		w.config.Handled(l.life.instance, input)
 	}
-	w.noteAll(errorStep, attempt)
+	w.noteAll(errorStep, attempt, copied)
 	if reached != nil {
 		reached()
 	}

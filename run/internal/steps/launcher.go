@@ -20,6 +20,8 @@ type launcher struct {
 	polls   pollFinder
 	handled map[string]bool // the inputs for which Config.Handled has been called
 
+	connections map[string]map[uint64]bool // the sockets over which it has talked to each peer, by the peer's name
+
 	impaired bool // a fault on its calls is in force; only the goroutine that serves it uses this
 }
 
@@ -74,7 +76,7 @@ func (w *Watcher) addLauncher(conn net.Conn) *launcher {
 	}
 	l := &launcher{
 		observer: observer{life: &life{}, findIDs: w.config.FindIDs, namePeer: w.namePeer, secure: map[uint64]bool{}},
-		conn:     conn, orders: make(chan tracer.Order, maxOrders), handled: map[string]bool{},
+		conn:     conn, orders: make(chan tracer.Order, maxOrders), handled: map[string]bool{}, connections: map[string]map[uint64]bool{},
 	}
 	w.launchers[l.life] = l
 	w.sendMode(l)

@@ -17,6 +17,7 @@ type readCounter struct {
 	reads    map[place]int
 	readAt   map[channel]int64 // when the input was last read, unless the connection has had a write since
 	attempts int
+	copied   bool
 }
 
 // CountReads notes an appnote.Attempted for each delivery of data with one of the marks, until EndFailure.
@@ -49,6 +50,21 @@ func (w *Watcher) countRead(c *call) appnote.Note {
 	}
 	r.attempts++
 	return appnote.Attempted{Instance: c.life.instance}
+}
+
+// noteCopy returns the note for the first write that has the malformed input or may have it, or nil. Only the
+// start of a long write is known.
+func (w *Watcher) noteCopy(c *call) appnote.Note {
+	r := w.malformed
+	if r == nil || r.copied || r.attempts == 0 || c.Op != tracer.Write {
+		return nil
+	}
+	isCut := c.Size > len(c.Data) && !c.control
+	r.copied = isCut || r.isMarked(c.Data) || r.isMarked(decodeBase64(c.Data))
+	if !r.copied {
+		return nil
+	}
+	return appnote.Copied{Instance: c.life.instance}
 }
 
 func (r *readCounter) isMarked(data []byte) bool {

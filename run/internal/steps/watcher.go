@@ -72,6 +72,7 @@ type hold struct {
 	input       string   // "" if unknown
 	at          int64    // when the thread reached the step
 	othersWrote bool
+	others      bystanders
 }
 
 // expectation finds the instances that handle a lone input without showing its id.

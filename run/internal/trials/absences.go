@@ -23,7 +23,7 @@ func (c *claim) awaitAbsent() task {
 		pause = min(2*pause, longestSurveyPause)
 		return inOrder(rest, c.traffic.readEffects())
 	})
-	return inOrder(c.quietly(readings), c.command(ReadPromptly, ""), do(func() {
+	return inOrder(c.quietly(wait.announcing("the effects that have disappeared", readings)), c.command(ReadPromptly, ""), do(func() {
 		if c.traffic.absent > 0 {
 			c.emptied = append(c.emptied, class)
 			c.world.Do(Command{Kind: ReportAbsent})

@@ -47,6 +47,7 @@ func (bi *badInputs) alone(name, what string, first, second workload.Malformed) 
 	var w *watch
 	begin := do(func() {
 		bi.tracer.calls.attempts = nil
+		bi.tracer.calls.copied = false
 		w = bi.beginWatch("")
 	})
 	t.run = bi.lazily(inOrder(begin, t.sendBadInput(first, second)))
@@ -62,7 +63,35 @@ func (t *trial) followAttempts(w *watch) task {
 		return nil
 	}
 	isOver := func() bool { return t.recovery.stalled || w.hasSeenEnough() || w.overSilently() }
-	return inOrder(t.lazily(t.quietly(isOver)), t.command(ReadPromptly, ""), do(w.end))
+	return inOrder(t.lazily(t.quietly(w.announcing("further attempts at the malformed input", w.untilDropped(isOver)))), t.command(ReadPromptly, ""), do(w.end))
+}
+
+// seesDrops reports whether a message that has left the brokers' backlog is gone. A queue that the service has
+// declared may pass it on to a queue for retries.
+func (b *bench) seesDrops() bool {
+	return b.has.EarlyEnds && !b.plan.Workload.Application.OwnInputs() && !b.plan.Target.Adopted && !b.plan.Target.Existing()
+}
+
+// untilDropped returns the task that lasts until the watch is over, or until nothing can bring the malformed
+// input back: the brokers hold no message any more, and no instance has made a copy.
+func (w *watch) untilDropped(isOver task) task {
+	if !w.seesDrops() {
+		return isOver
+	}
+	pause := commitTime // a copy may be written after the acknowledgement
+	return repeat(func(round int) task {
+		mayBeDropped := round > 0 && !w.tracer.calls.copied // then the previous round has had the brokers asked
+		w.result.Dropped = mayBeDropped && w.traffic.outlook.BacklogKnown && w.traffic.outlook.Backlog == 0
+		if w.result.Dropped || isOver() {
+			return nil
+		}
+		if w.tracer.calls.copied {
+			return isOver
+		}
+		rest := w.within(pause, isOver)
+		pause = min(2*pause, longestSurveyPause)
+		return inOrder(rest, w.traffic.assess())
+	})
 }
 
 // inBacklog returns the trial in which a damaged input waits between good ones.
@@ -124,7 +153,7 @@ func (r *recovery) outlastRedeliveries(began int64, earlierExits int) task {
 		}
 		seen = r.fleet.allExits
 		wait := r.beginDrain()
-		return func() bool { return r.fleet.allExits > seen || wait.overSilently() }
+		return wait.announcing("a further exit", func() bool { return r.fleet.allExits > seen || wait.overSilently() })
 	}
 	return inOrder(r.command(ReadLazily, ""), r.quietly(repeat(nextExit)), r.command(ReadPromptly, ""), do(func() {
 		r.stalled = loops()

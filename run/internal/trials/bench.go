@@ -16,6 +16,8 @@ type bench struct {
 	inputs *inputs.Record
 	steps  stepList
 
+	announced announcement // the long wait in progress; zero if there is none
+
 	fleet    *fleet
 	traffic  *traffic
 	tracer   *tracer

@@ -165,7 +165,7 @@ func (t *trial) untilLate() task {
 	tooLate := func() bool {
 		return t.tracer.restored() || h.redelivered() || t.world.Reached(h.began+h.usual) && h.over()
 	}
-	return inOrder(t.command(ReadPromptly, ""), t.quietly(tooLate), decide(func() task {
+	return inOrder(t.command(ReadPromptly, ""), t.quietly(h.announcing("the application to give up on the reply", tooLate)), decide(func() task {
 		t.correct(t.what + " (after " + form.FormatDuration((t.world.Now()-h.began)/second*second) + ")")
 		if !h.redelivered() {
 			return nil

@@ -11,8 +11,12 @@ import (
 
 // This file waits for the inputs of a trial, and reports those that stay without an effect.
 
-// briefWait is the skipped time for which a trial waits if it can no longer change its class's result.
-const briefWait = 30 * second
+const (
+	// briefWait is the skipped time for which a trial waits if it can no longer change its class's result.
+	briefWait = 30 * second
+	// idleRounds limits the tries to see the service idle.
+	idleRounds = 4
+)
 
 // claims is what the waits of all trials have shown.
 type claims struct {
@@ -22,12 +26,14 @@ type claims struct {
 	emptied  []appnote.Class                   // the classes after whose trials effects have disappeared for good
 	lease    int64                             // the longest wait that has ended with all effects
 
+	secondLosses map[string]int64 // by input, when its brief wait began; see noteSecondLosses
+
 	backlog      int  // the messages that earlier trials have left in the brokers
 	keepsBacklog bool // the service leaves handled messages there, so a backlog announces no redelivery
 }
 
 func newClaims(b *bench) *claims {
-	return &claims{bench: b, reported: map[string]bool{}, inVain: map[appnote.Class][]*inputs.Input{}}
+	return &claims{bench: b, reported: map[string]bool{}, inVain: map[appnote.Class][]*inputs.Input{}, secondLosses: map[string]int64{}}
 }
 
 // claim is the work that one trial is owed.
@@ -99,7 +105,8 @@ func (c *claim) awaitLate() task {
 	}
 	lastExit := c.fleet.allExits + c.recovery.exitsOfALoop()
 	over := func() bool { return c.isPaid() || c.fleet.allExits >= lastExit || limit() }
-	return inOrder(c.command(WatchDeadLetters, ""), c.quietly(over), c.command(IgnoreDeadLetters, ""))
+	what := func() string { return describeAwaited(c.owed()) }
+	return inOrder(c.command(WatchDeadLetters, ""), c.quietly(c.wait.announcingAs(what, over)), c.command(IgnoreDeadLetters, ""))
 }
 
 // untilDrainEnds returns the task that lasts for the plan's drain, and for as long as effects keep coming.
@@ -137,10 +144,34 @@ func (c *claim) report() task {
 			return nil
 		}
 		if c.isDecided() {
-			return do(func() { c.leaveUndecided(undone(c.late)) })
+			return inOrder(c.traffic.assessFailure(), do(func() {
+				c.leaveUndecided(undone(c.late))
+				c.noteSecondLosses(undone(c.late))
+			}))
 		}
+		return inOrder(c.awaitNewer(), c.untilIdle(), do(c.noteNeedForInputs), do(c.noteMissing))
+	})
+}
+
+// awaitNewer returns the task that gives the inputs of the check their usual time.
+func (c *claim) awaitNewer() task {
+	isNewer := func(in *inputs.Input) bool { return !slices.Contains(c.late, in) }
+	areDone := func() bool { return !slices.ContainsFunc(c.owed(), isNewer) }
+	return inOrder(c.command(ReadPromptly, ""), c.within(c.traffic.slowInput(), areDone))
+}
+
+// untilIdle returns the task that lasts until a reading finds no effect after phases.recovery. The checker
+// dates an effect by its reading, so one that is listed late makes an idle service look busy.
+func (c *claim) untilIdle() task {
+	var began int64
+	return repeat(func(round int) task {
+		needsNoMore := c.traffic.foundAt <= began || len(undone(c.late)) == 0
+		if round > 0 && needsNoMore || round == idleRounds {
+			return nil
+		}
+		began = c.world.Now()
 		rest := c.quietly(c.lazily(c.sleep(c.plan.Phases.Recovery)))
-		return inOrder(rest, c.command(ReadPromptly, ""), c.traffic.readEffects(), do(c.noteNeedForInputs), do(c.noteMissing))
+		return inOrder(rest, c.command(ReadPromptly, ""), c.traffic.readEffects())
 	})
 }
 

@@ -81,8 +81,7 @@ func (s *schedule) goOnAfterStall(c *claim) task {
 	default:
 		return nil
 	}
-	r.stalled = false
-	return r.checkRecovery(c.trial.reachesStandbys())
+	return r.checkAfterRestart(c.trial.reachesStandbys())
 }
 
 // crashesMayFollow reports whether the run goes on after the service has not recovered as it promises.

@@ -61,6 +61,7 @@ type hold struct {
 	step     step
 	input    *inputs.Input // nil if it is unknown
 	handlers int           // the number of the step's instances that had handled the input when the hold began
+	isAlone  bool          // the hold may be extended, and no other instance can take the input
 	goesOn   bool          // only the call is held back, so the thread may go on to the effect
 }
 
@@ -69,6 +70,8 @@ func (t *trial) beginHold(s step) *hold {
 	if lease, known := t.tracer.leases[s.service]; known {
 		h.long = min(h.long, lease)
 	}
+	held := t.fleet.instance(t.hit.Instance)
+	h.isAlone = t.has.EarlyEnds && h.long > h.usual && held != nil && len(t.fleet.rivals(held)) == 0
 	if h.input != nil {
 		h.handlers = h.fleet.countHandlers(h.input, s.service)
 	}
@@ -77,6 +80,9 @@ func (t *trial) beginHold(s step) *hold {
 
 // feed returns the task that lasts for the plan's hold, while further inputs arrive.
 func (h *hold) feed() task {
+	if h.isAlone { // the instance is still connected
+		h.world.Do(Command{Kind: InspectHold})
+	}
 	if !h.world.Skips() {
 		return h.traffic.feeding(h.sleep(h.usual))
 	}
@@ -98,11 +104,33 @@ func (h *hold) redelivered() bool {
 	return h.input != nil && (h.fleet.countHandlers(h.input, h.step.service) > h.handlers || h.input.Effects > explained)
 }
 
+// hasOutlastedLease reports whether the input has been delivered again, or the broker has taken it back from
+// an only consumer that can do nothing until the hold ends.
+func (h *hold) hasOutlastedLease() bool {
+	othersWait := h.input != nil && h.inputs.NewestDone <= h.input.Number // the tracer may not see all work
+	return h.redelivered() || h.isAlone && h.tracer.blocked && othersWait
+}
+
+// inspecting returns the task that has an only consumer inspected at growing intervals while t runs.
+func (h *hold) inspecting(t task) task {
+	if !h.isAlone {
+		return t
+	}
+	pause := commitTime
+	inspections := repeat(func(int) task {
+		rest := h.sleep(pause)
+		pause = min(2*pause, longestSurveyPause)
+		return inOrder(h.command(InspectHold, ""), rest)
+	})
+	return func() bool { return t() || inspections() }
+}
+
 // untilLeaseEnds returns the task that extends the hold until the input has been delivered again,
 // and describes the trial accordingly. The service's later holds are then no longer than this one
 // needed to be. If the input never comes again, they are not extended at all.
 func (h *hold) untilLeaseEnds(t *trial) task {
-	extension := inOrder(h.command(ReadPromptly, ""), h.quietly(func() bool { return h.redelivered() || h.over() }), decide(func() task {
+	isOver := func() bool { return h.hasOutlastedLease() || h.over() }
+	extension := inOrder(h.command(ReadPromptly, ""), h.quietly(h.announcing("a second delivery of the held input", h.inspecting(isOver))), decide(func() task {
 		t.what = describeStall(h.step, (h.world.Now()-h.began)/second*second) + " " + h.steps.place(h.step)
 		if !h.redelivered() {
 			return nil
@@ -123,7 +151,7 @@ func (h *hold) untilLeaseEnds(t *trial) task {
 
 // lease returns a time that outlasts the lease which a finished hold has shown, or 0 if it showed none.
 func (h *hold) lease() int64 {
-	if !h.redelivered() {
+	if !h.hasOutlastedLease() {
 		return 0
 	}
 	return h.world.Now() - h.began

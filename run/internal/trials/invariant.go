@@ -109,7 +109,7 @@ func (c *invariantCheck) timeToRepair() task {
 		return inOrder(c.sleep(glanceTime))
 	}
 	c.wait = c.beginDrain()
-	return inOrder(c.untilDrainEnds(), c.traffic.assess(), decide(c.outlastLease), do(func() { c.inFull = !c.wait.cut || c.when == AtTheEnd }))
+	return inOrder(c.wait.announcing("the invariant to hold", c.untilDrainEnds()), c.traffic.assess(), decide(c.outlastLease), do(func() { c.inFull = !c.wait.cut || c.when == AtTheEnd }))
 }
 
 func (c *invariantCheck) conclude() {

@@ -97,5 +97,5 @@ func (b *bench) longWaits() (none scenarios.LongWaits) {
 
 // quietly returns the task that runs t, which is a long quiet wait. All other jumps are exact.
 func (b *bench) quietly(t task) task {
-	return inOrder(b.command(AllowCoarse, ""), t, b.command(KeepExact, ""))
+	return inOrder(b.command(AllowCoarse, ""), t, do(b.endAnnouncement), b.command(KeepExact, ""))
 }

@@ -192,7 +192,7 @@ func (o *outages) longOutage(first func(task) task, cut func(lasted int64)) task
 		backOff := do(func() { o.fleet.backingOff = o.world.Skips() })
 		usual := inOrder(o.sleep(min(backOffAfter, wait.usual)), backOff, o.sleep(wait.usual-backOffAfter))
 		// Coarse jumps make the timers of a client fire together, which can turn a hang into an exit.
-		return inOrder(first(usual), o.quietly(wait.over), do(func() {
+		return inOrder(first(usual), o.quietly(wait.announcing("the end of the outage", wait.over)), do(func() {
 			o.fleet.backingOff = false
 			if wait.cut {
 				cut((o.world.Now() - wait.began) / second * second)

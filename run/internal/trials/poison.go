@@ -90,7 +90,7 @@ func (t *trial) keepFailing() task {
 		pause *= pauseGrowth
 		return inOrder(w.sendOthers(), rest)
 	})
-	return inOrder(t.sleep(t.traffic.slowInput()), t.quietly(others), t.traffic.readEffects(), do(w.end))
+	return inOrder(t.sleep(t.traffic.slowInput()), t.quietly(w.announcing("further attempts at the failing input", others)), t.traffic.readEffects(), do(w.end))
 }
 
 // sendOthers returns the task that sends a few inputs, and counts those that are held up.
@@ -128,5 +128,5 @@ func (t *trial) outlastBackOff() task {
 	due := attempts[len(attempts)-1] + min(backOffGrowth*longest, longestBackOff)
 	wait := t.beginWait(appnote.PoisonWait, 0, due-t.world.Now())
 	isOver := func() bool { return !in.Undone() || wait.overSilently() }
-	return inOrder(t.command(ReadPromptly, ""), t.command(WatchDeadLetters, ""), t.quietly(isOver), t.command(IgnoreDeadLetters, ""))
+	return inOrder(t.command(ReadPromptly, ""), t.command(WatchDeadLetters, ""), t.quietly(wait.announcing("the next attempt at "+in.ID, isOver)), t.command(IgnoreDeadLetters, ""))
 }

@@ -148,7 +148,7 @@ func (t *trial) awaitRedelivery(h *hold) task {
 		h.long = min(2*lease, t.longWaits().Hold)
 	}
 	isOver := func() bool { return h.redelivered() || t.world.Reached(h.began+h.usual) && h.over() }
-	return inOrder(t.command(ReadPromptly, ""), t.quietly(isOver), t.awaitRival())
+	return inOrder(t.command(ReadPromptly, ""), t.quietly(h.announcing("a second delivery of the held input", isOver)), t.awaitRival())
 }
 
 // sendWithKeyOf asks for one input that has the key of an earlier one.

@@ -32,6 +32,8 @@ type recovery struct {
 	class   appnote.Class // of the latest trial
 	stalled bool          // the application, an instance or a broker did not recover
 	starved starvation
+
+	stalledAfter int // the number of inputs before the latest check, if the whole application has failed it; otherwise 0
 }
 
 func (r *recovery) observe(e *history.Event, note appnote.Note) {
@@ -71,7 +73,7 @@ func (r *recovery) awaitRecovery(works *bool) task {
 			}
 			return r.traffic.readEffects()
 		})
-		return inOrder(r.quietly(inOrder(r.awaitWork(wait.usual, works), extension)), lastLook, do(func() { *works = recovered() }))
+		return inOrder(r.quietly(wait.announcing("the application to work again", inOrder(r.awaitWork(wait.usual, works), extension))), lastLook, do(func() { *works = recovered() }))
 	})
 }
 
@@ -98,6 +100,7 @@ func (r *recovery) check(thorough bool, undisturbed task) task {
 		}
 		var works bool
 		before := r.inputs.Sent
+		r.stalledAfter = 0
 		r.fleet.disturbed = false
 		r.fleet.exits = 0
 		r.traffic.checking = true
@@ -107,7 +110,9 @@ func (r *recovery) check(thorough bool, undisturbed task) task {
 				return inOrder(r.note(appnote.Recovered{}), undisturbed, r.checkInstances(before, thorough))
 			}
 			r.stalled = true
-			return inOrder(r.note(appnote.Stalled{}), r.fleet.restart(r.fleet.instances...)) // which shows the inputs that were only waiting
+			r.stalledAfter = before
+			restart := r.fleet.restart(r.fleet.instances...) // which shows the inputs that were only waiting
+			return inOrder(r.note(appnote.Stalled{}), restart, r.traffic.assessFailure())
 		}))
 	}))
 }

@@ -34,7 +34,7 @@ func (c *claim) untilBacklogIsGone() task {
 	wait := c.beginDrain()
 	pause := afterglow
 	lastExit := c.fleet.allExits + exitsOfLoop
-	return repeat(func(int) task {
+	surveys := repeat(func(int) task {
 		isGone := c.traffic.outlook.Backlog <= c.backlog
 		if isGone || c.fleet.allExits >= lastExit {
 			return nil
@@ -47,10 +47,11 @@ func (c *claim) untilBacklogIsGone() task {
 		pause = min(2*pause, longestSurveyPause)
 		return inOrder(rest, c.traffic.assess())
 	})
+	return wait.announcing("the queue to be empty", surveys)
 }
 
 // outlastKnownLease returns the wait for a queue that Pestle cannot see, or nil. It lasts a little longer than
-// the interrupted work of earlier trials has taken, unless the input that was hit returns sooner.
+// the interrupted work of earlier trials has taken, unless the input that was hit returns sooner or has left its queue.
 func (c *claim) outlastKnownLease() task {
 	in := c.inputs.Get(c.trial.hit.Input)
 	if in == nil || !c.world.Skips() {
@@ -58,7 +59,26 @@ func (c *claim) outlastKnownLease() task {
 	}
 	const marginShare = 4
 	due := c.healedAt + c.lease + c.lease/marginShare
-	return c.quietly(c.lazily(func() bool { return in.HandledAt > c.healedAt || c.world.Reached(due) }))
+	wait := c.beginWait(appnote.DrainWait, due-c.world.Now(), 0)
+	isOver := func() bool { return in.HandledAt > c.healedAt || c.world.Reached(due) }
+	return c.quietly(c.lazily(wait.announcing("a second delivery of "+in.ID, c.untilVacant(isOver))))
+}
+
+// untilVacant returns the task that lasts until a wait is over, or the brokers' data has no finished input in a queue.
+func (c *claim) untilVacant(isOver task) task {
+	if !c.has.EarlyEnds {
+		return isOver
+	}
+	const longestPause = 30 * second
+	pause := second
+	return repeat(func(int) task {
+		if c.traffic.outlook.Vacant || isOver() {
+			return nil
+		}
+		rest := c.within(pause, isOver)
+		pause = min(2*pause, longestPause)
+		return inOrder(rest, c.traffic.assess())
+	})
 }
 
 // separate returns the task that comes between two trials of the given classes. before is "" for the first trial.

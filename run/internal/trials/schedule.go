@@ -165,6 +165,9 @@ func (s *schedule) pending(lists ...[]*trial) []*trial {
 	return slices.DeleteFunc(slices.Concat(lists...), s.skips)
 }
 
+// countLeft returns the number of trials that are expected to follow the current one.
+func (s *schedule) countLeft() int { return len(s.pending(s.upcoming, s.last)) }
+
 // next returns the task of the next trial that is not left out, or nil.
 func (s *schedule) next(int) task {
 	i := slices.IndexFunc(s.upcoming, func(t *trial) bool { return !s.skips(t) })
@@ -190,7 +193,7 @@ func (s *schedule) run(t *trial) task {
 	}
 	return inOrder(s.traffic.idle(), s.separate(previous, t.class), s.rest, decide(func() task {
 		s.recovery.class = t.class
-		s.world.Note(appnote.TrialBegan{Trial: t.describe()})
+		s.world.Note(appnote.TrialBegan{Trial: t.describe(), Following: s.countLeft()})
 		s.renewal.begin()
 		return inOrder(t.run, s.ending(t, s.fleet.allExits), do(func() { s.addSequels(t) }))
 	}))

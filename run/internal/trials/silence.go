@@ -19,7 +19,7 @@ func (t *trial) untilNoticed() task {
 	noticed := func() bool { return t.tracer.restored() || works() }
 	over := func() bool { return t.world.Reached(wait.began+wait.usual) && wait.over() }
 	silence := t.traffic.probing(func() bool { return noticed() || over() })
-	return inOrder(t.quietly(silence), t.command(ReadPromptly, ""), decide(func() task {
+	return inOrder(t.quietly(wait.announcing("the application to notice the silence", silence)), t.command(ReadPromptly, ""), decide(func() task {
 		if limit := t.tracer.calls.tcpLimit; limit > longestDelay {
 			t.correct(t.what + " (ended early; TCP would take " + form.FormatDuration(limit) + ")")
 		}
@@ -51,15 +51,16 @@ func (t *trial) checkHang(goesOn, works func() bool, waited int64) task {
 		if works() {
 			return t.command(Restore, "")
 		}
+		onlyInput := goesOn()
 		helped := works
-		if !goesOn() {
+		if !onlyInput {
 			helped = goesOn
 		}
 		return inOrder(t.command(Restore, ""), t.quietly(t.traffic.feeding(t.within(t.fleet.patience(), helped))), do(func() {
 			if !helped() {
 				return
 			}
-			t.world.Note(appnote.Hung{Instance: t.hit.Instance, Input: t.hit.Input, For: waited})
+			t.world.Note(appnote.Hung{Instance: t.hit.Instance, Input: t.hit.Input, For: waited, OnlyInput: onlyInput})
 			if t.step > 0 {
 				s := t.steps[t.step-1]
 				t.tracer.hung[s.peer()] = append(t.tracer.hung[s.peer()], s.service)

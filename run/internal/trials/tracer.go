@@ -27,6 +27,7 @@ type tracer struct {
 	traced       bool             // an instance was seen to handle an input
 	held         *appnote.Held    // the note about the thread that is being held, or nil
 	overtaken    bool             // other threads of the held instance have written since
+	blocked      bool             // the held instance can do nothing until the hold ends, and its lease is over
 	childKilled  bool             // the process of the held thread has been killed
 	effectBefore map[int]bool     // by step, whether an input had its effect before it, if that is known
 	lackedBefore map[int][]string // by step, the names of the effects that were still missing then
@@ -58,6 +59,7 @@ type impairments struct {
 	impossible string          // why the fault could not begin, or ""
 	errorSteps []appnote.ErrorStep
 	attempts   []int64 // the times of the attempts at an input that keeps failing
+	copied     bool    // an instance may have kept a copy of a malformed input
 }
 
 func (tc *tracer) observe(note appnote.Note) {
@@ -72,9 +74,12 @@ func (tc *tracer) observe(note appnote.Note) {
 	case appnote.Held:
 		tc.held = &n
 		tc.overtaken = false
+		tc.blocked = false
 		tc.childKilled = false
 	case appnote.ChildKilled:
 		tc.childKilled = true
+	case appnote.Blocked:
+		tc.blocked = true
 	case appnote.Overtaken:
 		tc.overtaken = true
 	}
@@ -99,6 +104,8 @@ func (tc *tracer) observeCalls(note appnote.Note) {
 	case appnote.Attempted:
 		c.took = true
 		c.attempts = append(c.attempts, tc.world.Now())
+	case appnote.Copied:
+		c.copied = true
 	case appnote.ErrorStep:
 		c.errorSteps = append(c.errorSteps, n)
 	}

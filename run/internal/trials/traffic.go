@@ -26,23 +26,28 @@ type traffic struct {
 	*bench
 	handling  int64            // median time from the send of an input until its effect is found
 	readAt    int64            // every effect that existed at this time has been found
+	foundAt   int64            // when an effect was last found, even a repeated one
 	absent    int              // the number of effects that had been found, and that the latest listing lacks
 	turn      int              // counts the Send commands, which go to the producers in turn
 	checking  bool             // the check of the whole application is in progress
 	malformed string           // the outcome of the latest malformed input, or "" while it has none
 	outlook   *appnote.Outlook // the host's answer to the latest Assess, or nil
+	runFailed bool             // such an answer has shown that the run has certainly failed
 }
 
 func (tr *traffic) observe(note appnote.Note) {
 	switch n := note.(type) {
 	case appnote.EffectsRead:
 		tr.readAt = tr.world.Now() - n.Took
+	case appnote.Effect:
+		tr.foundAt = tr.world.Now()
 	case appnote.EffectsAbsent:
 		tr.absent = n.Count
 	case appnote.SentMalformed:
 		tr.malformed = n.Outcome
 	case appnote.Outlook:
 		tr.outlook = &n
+		tr.runFailed = tr.runFailed || n.Failed
 	}
 }
 
@@ -53,6 +58,14 @@ func (tr *traffic) assess() task {
 		tr.world.Do(Command{Kind: Assess})
 	})
 	return inOrder(ask, func() bool { return tr.outlook != nil })
+}
+
+// assessFailure returns the task that brings traffic.runFailed up to date.
+func (tr *traffic) assessFailure() task {
+	if !tr.has.EarlyEnds || tr.runFailed {
+		return inOrder()
+	}
+	return tr.assess()
 }
 
 // send asks for n inputs. With a list of faults, the producers send at their own rate instead.

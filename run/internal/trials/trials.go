@@ -102,7 +102,7 @@ func (r *Runner) Left() int {
 	if r == nil {
 		return 0
 	}
-	return len(r.schedule.pending(r.schedule.upcoming, r.schedule.last))
+	return r.schedule.countLeft()
 }
 
 // DefersRestarts reports whether an instance that has exited stays down for now. A supervisor backs
@@ -112,5 +112,10 @@ func (r *Runner) DefersRestarts() bool { return r != nil && r.fleet.backingOff }
 // BeginDrain returns the function that reports whether the wait for a missing effect is over. Call
 // that function only once the usual wait is.
 func (r *Runner) BeginDrain() (over func() bool) {
-	return r.beginDrain().over
+	wait := r.beginDrain()
+	r.announced = announcement{wait, func() string { return describeAwaited(r.inputs.Awaited()) }}
+	return func() bool { return r.schedule.claims.hasWaitedEnough() || r.recovery.isDownForGood() || wait.over() }
 }
+
+// EndDrain says that the wait of BeginDrain is over.
+func (r *Runner) EndDrain() { r.endAnnouncement() }

@@ -107,6 +107,8 @@ const (
 	ResumeInputs                             // the wait for effects is over, and further inputs follow
 	ExpectNothing                            // no missing effect is to be awaited any longer
 	Assess                                   // -> appnote.Outlook
+	InspectHold                              // -> appnote.Blocked, if the held instance is
+	TestViews                                // the accepted input Name is held before its effect, so a view of its queue must show it
 	ReadInvariant                            // -> appnote.InvariantRead
 	ReportOverdue                            // the inputs in Name, which spaces separate, have had their full wait -> appnote.Overdue for each
 	ReportAbsent                             // the effects that have disappeared have had their full wait -> appnote.EffectGone for each

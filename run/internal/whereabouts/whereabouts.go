@@ -69,6 +69,20 @@ func (e Evidence) Judge() (notes []appnote.Located) {
 	return notes
 }
 
+// Queued returns the inputs that are in a queue. A place that has the healthy input is a list of effects instead.
+func (e Evidence) Queued() (ids []string) {
+	keepsFinished := map[string]bool{}
+	for _, l := range e.Found {
+		keepsFinished[l.Where] = keepsFinished[l.Where] || l.Input == e.Healthy
+	}
+	for _, l := range e.Found {
+		if (l.Queued || l.InQueue) && !keepsFinished[l.Where] {
+			ids = append(ids, l.Input)
+		}
+	}
+	return ids
+}
+
 func (e Evidence) keeping(l systems.Location) appnote.Keeping {
 	switch {
 	case l.Queued:

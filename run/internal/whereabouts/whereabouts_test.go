@@ -1,6 +1,7 @@
 package whereabouts
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -91,4 +92,14 @@ func FuzzASentenceIsNoCopy(f *testing.F) {
 			t.Errorf("got %+v", notes)
 		}
 	})
+}
+
+func TestAListOfEffectsIsNoQueue(t *testing.T) {
+	e := Evidence{Healthy: "first", Found: []systems.Location{
+		{Input: "done", Where: "invoices", Queued: true}, {Input: "first", Where: "invoices", Queued: true},
+		{Input: "claimed", Where: "active", Queued: true}, {Input: "old", Where: "a hash"},
+	}}
+	if got := e.Queued(); !slices.Equal(got, []string{"claimed"}) {
+		t.Errorf("got %q", got)
+	}
 }

@@ -1,0 +1,226 @@
+package run
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/checker"
+	"pestle/history"
+	"pestle/internal/appnote"
+	"pestle/internal/testsize"
+	"pestle/run/internal/trials"
+	"pestle/scenarios"
+)
+
+// evidenceModel says what the host of a serviceModel can see beside the effects.
+type evidenceModel struct {
+	blockedAfter int64 // the time in a hold after which the broker takes the input back from the blocked instance, or 0
+	sweepsAfter  int64 // the time in a hold after which another thread stores the held input, or 0
+	hiddenQueue  bool  // no broker reports the backlog
+	searchable   bool  // a search of the brokers' data shows that queue
+
+	readsMalformed bool  // the tracer recognises a malformed input
+	copiesIt       bool  // the service stores that input, and acknowledges it
+	keepsIt        bool  // the service never acknowledges it
+	diesAfter      int64 // the time after which that input stops all instances, or 0
+
+	malformedAt int64
+}
+
+func (e *evidenceModel) instruct(s *serviceModel, c *trials.Command) {
+	switch {
+	case e == nil:
+	case c.Kind == trials.InspectHold:
+		for _, in := range s.up {
+			if e.blockedAfter > 0 && in.heldAt > 0 && s.now >= in.heldAt+e.blockedAfter {
+				s.note(history.AppNote(appnote.Blocked{Instance: in.name}))
+			}
+		}
+	case c.Kind == trials.SendMalformed && e.readsMalformed:
+		e.malformedAt = s.now
+		s.note(history.AppNote(appnote.Attempted{Instance: "application-1"}))
+		if e.copiesIt {
+			s.note(history.AppNote(appnote.Copied{Instance: "application-1"}))
+		}
+	}
+}
+
+func (e *evidenceModel) tick(s *serviceModel) {
+	if e == nil {
+		return
+	}
+	for _, in := range s.up {
+		if e.sweepsAfter > 0 && in.heldAt > 0 && s.now == in.heldAt+e.sweepsAfter {
+			s.note(history.Event{What: history.NoteEffect, ID: in.input})
+		}
+		in.hung = in.hung || e.diesAfter > 0 && e.malformedAt > 0 && s.now >= e.malformedAt+e.diesAfter
+	}
+}
+
+// outlook returns the answer to the command Assess.
+func (s *serviceModel) outlook() appnote.Outlook {
+	o := appnote.Outlook{Backlog: len(s.leased), BacklogKnown: true}
+	e := s.evidence
+	if e == nil {
+		return o
+	}
+	if e.keepsIt && e.malformedAt > 0 {
+		o.Backlog++
+	}
+	if e.hiddenQueue {
+		o = appnote.Outlook{Vacant: e.searchable && len(s.leased)+len(s.queue) == 0}
+	}
+	if s.timesOf(history.NoteAppOverdue) == nil && s.timesOf(history.NoteAppStalled) == nil { // a verdict is slow
+		return o
+	}
+	o.Failed = slices.ContainsFunc(s.verdictOn(s.lines).Properties, func(p checker.Property) bool { return p.Status == checker.Fail })
+	return o
+}
+
+// lengthOf returns the time from the beginning of the first trial with a name until it was closed.
+func (s *serviceModel) lengthOf(trial string) int64 {
+	rest := s.lines[len(s.before(trial)):]
+	closed := slices.IndexFunc(rest, func(e history.Event) bool { return e.What == history.NoteAppClosed })
+	return rest[closed].T - rest[0].T
+}
+
+func violatedCauses(v checker.Verdict) (codes []string) {
+	for _, p := range v.Properties {
+		for _, each := range p.Violations {
+			codes = append(codes, each.Code)
+		}
+	}
+	return codes
+}
+
+var noRepeatInCrashes = map[string][]string{"crash": {"no-loss", "no-repeat", "recovery"}}
+
+func TestAHoldEndsOnlyWhenItsOnlyConsumerIsBlocked(t *testing.T) {
+	const longHold = 5 * minute
+	for name, test := range map[string]struct {
+		evidence           evidenceModel
+		instances, edition int
+		isShort, repeats   bool
+	}{
+		"blocked":                      {evidenceModel{blockedAfter: 20 * second}, 1, 3, true, false},
+		"blocked, in a stored plan":    {evidenceModel{blockedAfter: 20 * second}, 1, 2, false, false},
+		"no evidence":                  {evidenceModel{}, 1, 3, false, false},
+		"another thread sweeps late":   {evidenceModel{sweepsAfter: 4 * minute}, 1, 3, false, true},
+		"another instance sweeps late": {evidenceModel{blockedAfter: 20 * second, sweepsAfter: 4 * minute}, 2, 3, false, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			plan := withParts("hold/store", scenarios.StandardSteps)
+			plan.Long.Hold = longHold
+			plan.Edition = test.edition
+			s := serviceModel{steps: storeThenAck, clock: allSkipped, instances: test.instances, evidence: &test.evidence, promises: noRepeatInCrashes}
+			causes := violatedCauses(s.run(t, plan))
+			if got := s.lengthOf("hold/store"); got < minute != test.isShort {
+				t.Errorf("the trial took %d s", got/second)
+			}
+			if slices.Contains(causes, "effect-repeated") != test.repeats {
+				t.Errorf("got the violations %q", causes)
+			}
+		})
+	}
+}
+
+func TestAMalformedInputIsWatchedWhileItCanReturn(t *testing.T) {
+	testsize.Slow(t)
+	const stopped = "application-stopped-working"
+	for name, test := range map[string]struct {
+		evidence evidenceModel
+		isShort  bool
+		want     string
+	}{
+		"the broker has dropped it":      {evidenceModel{}, true, ""},
+		"the broker's timeout is fatal":  {evidenceModel{keepsIt: true, diesAfter: 30 * minute}, false, stopped},
+		"the service's own copy is":      {evidenceModel{copiesIt: true, diesAfter: 30 * minute}, false, stopped},
+		"a queue that cannot be seen is": {evidenceModel{hiddenQueue: true, diesAfter: 30 * minute}, false, stopped},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test.evidence.readsMalformed = true
+			s := serviceModel{steps: storeThenAck, clock: allSkipped, evidence: &test.evidence, promises: map[string][]string{"bad-input": {"recovery"}}}
+			plan := withParts("", scenarios.StandardInputs, scenarios.StandardPoison)
+			if got := strings.Join(slices.Compact(violatedCauses(s.run(t, plan))), " "); got != test.want {
+				t.Errorf("got the violations %q, want %q", got, test.want)
+			}
+			if got := s.lengthOf("input/damaged"); got < minute != test.isShort {
+				t.Errorf("the trial took %d s", got/second)
+			}
+		})
+	}
+}
+
+func TestASearchEndsTheWaitForARepeatOnlyWhenTheInputHasLeftItsQueue(t *testing.T) {
+	for _, searchable := range []bool{false, true} {
+		s := serviceModel{
+			steps: storeThenAck, clock: allSkipped, lease: 40 * second, promises: noRepeatInCrashes,
+			evidence: &evidenceModel{hiddenQueue: true, searchable: searchable},
+		}
+		s.run(t, withParts("", scenarios.StandardSteps))
+		if got := rowOf(s.verdictOn(s.before("kill-after/")), appnote.Crash).NoRepeat.Violations; got != 1 {
+			t.Errorf("searchable: %v; the kill before the ack has shown %d repeats when it is closed, want 1", searchable, got)
+		}
+		if got := s.lengthOf("kill-after/ack"); got < s.lease != searchable {
+			t.Errorf("searchable: %v; the kill after the ack took %d s", searchable, got/second)
+		}
+	}
+}
+
+// lastWait returns the time from the end of the last trial to the end of the run.
+func (s *serviceModel) lastWait() int64 {
+	return s.now - slices.Max(s.timesOf(history.NoteAppClosed))
+}
+
+func TestASecondLossOfAFailedRunGetsOneWholeWaitInAll(t *testing.T) {
+	for name, test := range map[string]struct {
+		parts    []string
+		promises map[string][]string
+		isShort  bool
+	}{
+		"long outages have followed": {[]string{scenarios.StandardSteps, scenarios.StandardOutages}, nil, true},
+		"little has followed":        {[]string{scenarios.StandardSteps}, nil, false},
+		"the run has not failed":     {[]string{scenarios.StandardSteps, scenarios.StandardOutages}, map[string][]string{"crash": {"recovery"}}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			plan := withParts("", test.parts...)
+			plan.Long = scenarios.LongWaits{Outage: 3 * minute, Drain: 6 * minute}
+			s := serviceModel{steps: ackThenStore, clock: allSkipped, evidence: &evidenceModel{}, promises: test.promises}
+			verdict := s.run(t, plan)
+			if got := s.lastWait(); got < 3*minute != test.isShort {
+				t.Errorf("the last wait took %d s", got/second)
+			}
+			if got := rowOf(verdict, appnote.Crash).NoLoss.Violations; got != 2 {
+				t.Errorf("%d losses were found, want 2", got)
+			}
+		})
+	}
+}
+
+func TestAServiceThatHasStoppedForGoodGetsNoFurtherLongWait(t *testing.T) {
+	const long = 10 * minute
+	for promises, isShort := range map[string]bool{"no-loss recovery": true, "no-loss": false} {
+		plan := withParts("", scenarios.StandardSteps, scenarios.StandardOutages)
+		plan.Long = scenarios.LongWaits{Recovery: long, Drain: long}
+		s := serviceModel{steps: storeThenAck, clock: allSkipped, locked: true, evidence: &evidenceModel{}, promises: map[string][]string{"crash": strings.Fields(promises)}}
+		verdict := s.run(t, plan)
+		if got := s.now - s.timesOf(history.NoteAppStalled)[0]; got < long != isShort {
+			t.Errorf("%s: the run went on for %d s after the stall", promises, got/second)
+		}
+		if got := rowOf(verdict, appnote.Crash).Recovery.Violations; got == 0 {
+			t.Errorf("%s: the stall was not reported", promises)
+		}
+	}
+}
+
+func TestTheFaultsGoOnIfTheRestartHelpsAFailedRun(t *testing.T) {
+	s := serviceModel{steps: storeThenAck, clock: allSkipped, displaced: true, evidence: &evidenceModel{}}
+	s.run(t, withParts("", scenarios.StandardJoins, scenarios.StandardOutages))
+	if len(s.timesOf(history.NoteAppStalled)) == 0 {
+		t.Fatal("the application did not stall")
+	}
+	if !slices.Contains(s.struck(), "outage/long-idle") {
+		t.Errorf("only these faults took effect: %q", s.struck())
+	}
+}
