@@ -17,6 +17,8 @@ type knownCase struct {
 	Blame                     blame
 	Miss                      string
 	FalseAlarm                string `yaml:"false_alarm"`
+	Refusal                   string
+	FixSettings               []string `yaml:"fix_settings"`
 	System                    string
 	Programs                  []string
 }

@@ -9,9 +9,10 @@ import (
 
 // outcome is the result of one version of a service.
 type outcome struct {
-	Status  checker.Status `json:"status"`          // empty if the run had no verdict
-	Fault   string         `json:"fault,omitempty"` // the fault that a violation blames
-	Blamed  bool           `json:"blamed"`          // whether that violation is the one that the case asks for
+	Status  checker.Status `json:"status"`            // empty if the run had no verdict
+	Fault   string         `json:"fault,omitempty"`   // the fault that a violation blames
+	Blamed  bool           `json:"blamed"`            // whether that violation is the one that the case asks for
+	Refused bool           `json:"refused,omitempty"` // whether the run ended with the error that the case is known to get
 	Seconds int            `json:"seconds"`
 }
 
@@ -43,12 +44,17 @@ func (r result) fixPasses() bool { return r.Fixed.Status == checker.Pass }
 // accepts reports whether a result is at least as good as the case is known to be.
 func (c knownCase) accepts(r result) bool {
 	hasVerdicts := r.Buggy.Status != "" && r.Fixed.Status != ""
-	return hasVerdicts && (r.isCaught() || c.Miss != "") && (r.fixPasses() || c.FalseAlarm != "")
+	isRefused := c.Miss != "" && r.Buggy.Refused && r.Fixed.Refused
+	return isRefused || hasVerdicts && (r.isCaught() || c.Miss != "") && (r.fixPasses() || c.FalseAlarm != "")
 }
 
 // describe returns Markdown for the outcomes of the two versions.
 func (c knownCase) describe(r result) (buggy, fixed string) {
-	return r.Buggy.describe(r.isCaught(), c.Miss), r.Fixed.describe(r.fixPasses(), c.FalseAlarm)
+	fixedCause := c.FalseAlarm
+	if r.Fixed.Refused {
+		fixedCause = c.Miss
+	}
+	return r.Buggy.describe(r.isCaught(), c.Miss), r.Fixed.describe(r.fixPasses(), fixedCause)
 }
 
 func (o outcome) describe(isRight bool, knownCause string) string {
@@ -61,7 +67,7 @@ func (o outcome) describe(isRight bool, knownCause string) string {
 	switch {
 	case isRight:
 		return text
-	case knownCause == "" || o.Status == "":
+	case knownCause == "" || o.Status == "" && !o.Refused:
 		return "**Wrong:** " + text
 	}
 	return "**Known to be wrong:** " + text + ". " + knownCause

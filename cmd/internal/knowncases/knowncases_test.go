@@ -74,6 +74,20 @@ func TestOnlyTheRightFailureIsAccepted(t *testing.T) {
 	}
 }
 
+func TestARefusalIsAcceptedOnlyAsAKnownMissOfBothVersions(t *testing.T) {
+	refused := outcome{Refused: true}
+	known := knownCase{Miss: "A limit."}
+	if !known.accepts(result{Buggy: refused, Fixed: refused}) {
+		t.Error("the known refusal is not accepted")
+	}
+	if known.accepts(result{Buggy: refused}) {
+		t.Error("another error of the fixed version is accepted")
+	}
+	if (knownCase{}).accepts(result{Buggy: refused, Fixed: refused}) {
+		t.Error("a refusal is accepted without a known miss")
+	}
+}
+
 func TestResultReplacesOnlyItsRow(t *testing.T) {
 	cases := []knownCase{{Name: "a", Defect: "A.", Miss: "No check."}, {Name: "b"}, {Name: "c", Defect: "C.", Report: "url"}}
 	page := "Before.\n\n" + tableHead + "| `a` | old |\n| `b` | kept |\n\nAfter.\n"

@@ -66,6 +66,7 @@ func (w workspace) installCommands() (commands [][]string) {
 		{"requirements-fixed.txt", pip + "--target deps/fixed -r requirements-fixed.txt"},
 		{"package.json", "npm install --no-audit --no-fund"},
 		{"go.mod", "go build -buildvcs=false ."},
+		{"fixed.mod", "go build -buildvcs=false -modfile fixed.mod -o deps/fixed/ ."},
 	}
 	for _, installer := range installers {
 		if _, err := os.Stat(filepath.Join(w.dir, installer.file)); err == nil {
@@ -97,8 +98,9 @@ func (w workspace) run(ctx context.Context, version string) (outcome, error) {
 	defer log.Close()
 	limited, cancel := context.WithTimeout(ctx, longestRun)
 	defer cancel()
-	cmd := w.command(limited, w.pestle, "run", "app.yaml", "--seed", strconv.FormatUint(w.seed, 10), "--out", version, "--set", "application.env.VERSION="+version)
+	cmd := w.command(limited, w.runCommand(version)...)
 	cmd.Env = append(cmd.Environ(), fmt.Sprintf("PYTHONPATH=%[1]s/deps/%[2]s:%[1]s/deps/all:%[1]s", w.dir, version))
+	cmd.Env = append(cmd.Env, fmt.Sprintf("PATH=%[1]s/deps/%[2]s:%[1]s:%[3]s", w.dir, version, os.Getenv("PATH")))
 	cmd.Stdout = log
 	cmd.Stderr = log
 	began := time.Now()
@@ -109,7 +111,25 @@ func (w workspace) run(ctx context.Context, version string) (outcome, error) {
 	verdict, err := readVerdict(filepath.Join(w.dir, version), cmd.ProcessState.ExitCode())
 	o := w.Blame.judge(verdict)
 	o.Seconds = int(time.Since(began).Seconds())
+	o.Refused = o.Status == "" && w.isRefusedIn(log.Name())
 	return o, err
+}
+
+func (w workspace) runCommand(version string) []string {
+	words := []string{w.pestle, "run", "app.yaml", "--seed", strconv.FormatUint(w.seed, 10), "--out", version, "--set", "application.env.VERSION=" + version}
+	if version == "fixed" {
+		for _, setting := range w.FixSettings {
+			words = append(words, "--set", setting)
+		}
+	}
+	return words
+}
+
+// isRefusedIn reports whether a run's output has the error that the case is known to get.
+func (w workspace) isRefusedIn(log string) bool {
+	output, _ := os.ReadFile(log) // the case is wrong if it cannot be read
+	unwrapped := strings.Join(strings.Fields(string(output)), " ")
+	return w.Refusal != "" && strings.Contains(unwrapped, w.Refusal)
 }
 
 // readVerdict returns the zero verdict if the exit code is that of an error.

@@ -4,8 +4,17 @@
 #   blame        a violation that the buggy version must get: its property, and a regular expression for its fault's name
 #   miss         why Pestle is known to miss the defect
 #   false_alarm  why the fixed version is known not to pass
+#   refusal      for a known miss without a verdict, a part of the error with which Pestle refuses both versions
+#   fix_settings the scenario keys that the fixed version sets, as --set takes them
 #   system       the broker to install
 #   programs     what must be on PATH, beside the language's own tools
+
+- name: asynq-recover-once
+  defect: Asynq 0.18.0 looks for abandoned tasks only once.
+  fix: Upgrade to 0.18.1.
+  report: https://github.com/hibiken/asynq/issues/286
+  blame: {property: no-lost-effects, fault: ^kill}
+  system: redis
 
 - name: bull-long-lock
   defect: A dead worker's jobs stay locked for two hours.
@@ -19,6 +28,15 @@
   fix: Upgrade to 5.7.14.
   report: https://github.com/taskforcesh/bullmq/issues/2466
   blame: {property: application-progress, fault: ^outage/}
+  system: redis
+
+- name: celery-countdown
+  defect: A countdown of two hours outlasts the visibility timeout, so Celery repeats the task.
+  fix: Lengthen the visibility timeout.
+  report: https://github.com/celery/celery/issues/2481
+  blame: {property: no-repeated-effects, fault: ""}
+  miss: A first effect must come within 10 minutes.
+  refusal: its first effect must come within phases.warm_up.within
   system: redis
 
 - name: celery-hang
@@ -48,6 +66,14 @@
   fix: Trim each chunk, lengthen the lock, and skip known events.
   report: https://github.com/Openpanel-dev/openpanel/pull/417
   blame: {property: no-repeated-effects, fault: ^(backlog-error|hold|silence|outage)/}
+  system: redis
+
+- name: huey-sigterm
+  defect: SIGTERM interrupts Huey's running task.
+  fix: Stop the worker with SIGINT.
+  report: https://github.com/coleifer/huey/issues/514
+  blame: {property: no-lost-effects, fault: ^(deploy|stop)/}
+  fix_settings: [application.processes.0.stop_signal=SIGINT]
   system: redis
 
 - name: kafkajs-restart
@@ -85,6 +111,13 @@
   blame: {property: application-progress, fault: ^outage/.*mqtt}
   false_alarm: A kill of Mosquitto can lose the messages that it has just acknowledged.
   programs: [mosquitto]
+
+- name: pgqueuer-stale-limit
+  defect: In PgQueuer 1.0.1, the job of a dead worker fills the concurrency limit.
+  fix: Upgrade to 1.0.2.
+  report: https://github.com/janbjorge/pgqueuer/issues/630
+  blame: {property: application-progress, fault: ^kill}
+  programs: [initdb, postgres, psql]
 
 - name: planted-balance
   defect: A redelivery adds its amount to a balance again.

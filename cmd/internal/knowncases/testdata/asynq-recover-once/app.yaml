@@ -1,0 +1,9 @@
+name: asynq-recover-once
+target: {kind: redis, nodes: 1}
+application:
+  command: [billing, work]
+  env: {VERSION: buggy, REDIS: "{address}"}
+  send: {command: [billing, send]}
+  effects: {command: [billing, list]}
+  promises: {bad-input: [no-loss, recovery]}
+faults: standard
