@@ -14,13 +14,16 @@ type Bystanders struct {
 	Instance string
 	Worked   bool // they have written an input, or data that may hide one
 	Wrote    bool // they have written anything to a socket or a file
-	Reread   bool // they have read the held thread's input from a peer, and another input too
+	Reread   bool // they have read the held thread's input from the wanted peer, and another input too
 
 	Connections []uint64 // the inodes of the sockets over which the instance has ever talked to the wanted peer
 }
 
 // bystanders is the part of a hold that collects those facts.
-type bystanders struct{ worked, readHeld, readOther bool }
+type bystanders struct {
+	worked, readOther bool
+	readHeldFrom      []string // the names of the peers
+}
 
 // observe takes a call of the held instance. held is the input of the held thread, or "".
 func (b *bystanders) observe(c *call, held string) {
@@ -28,7 +31,9 @@ func (b *bystanders) observe(c *call, held string) {
 		b.worked = b.worked || len(c.ids) > 0 || c.isHidden()
 	}
 	if c.Op == tracer.Read && c.Medium == tracer.Outgoing {
-		b.readHeld = b.readHeld || slices.Contains(c.ids, held)
+		if slices.Contains(c.ids, held) && !slices.Contains(b.readHeldFrom, c.place.name) {
+			b.readHeldFrom = append(b.readHeldFrom, c.place.name)
+		}
 		b.readOther = b.readOther || slices.ContainsFunc(c.ids, func(id string) bool { return id != held })
 	}
 }
@@ -43,7 +48,7 @@ func (w *Watcher) Bystanders(peer string) (Bystanders, bool) {
 		return Bystanders{}, false
 	}
 	return Bystanders{
-		Instance: h.launcher.life.instance, Worked: h.others.worked, Wrote: h.othersWrote, Reread: h.others.readHeld && h.others.readOther,
+		Instance: h.launcher.life.instance, Worked: h.others.worked, Wrote: h.othersWrote, Reread: h.others.readOther && slices.Contains(h.others.readHeldFrom, peer),
 		Connections: slices.Sorted(maps.Keys(h.launcher.connections[peer])),
 	}, true
 }

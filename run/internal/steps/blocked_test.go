@@ -16,9 +16,10 @@ func TestWhatOtherThreadsDoDuringAHold(t *testing.T) {
 		"&< queue JOB order-6": {},
 		"&< queue JOB order-7; &< queue JOB order-6":                  {reread: true},
 		"&< queue JOB order-7; &< queue JOB order-6; &> db X order-7": {worked: true, wrote: true, reread: true},
-		"&> tlsdb secret":                  {worked: true, wrote: true},
-		"@app-2 > db INSERT order-7":       {},
-		"&< /spool order-6 order-7 replay": {},
+		"&< db ROWS order-6 order-7":                                  {},
+		"&> tlsdb secret":                                             {worked: true, wrote: true},
+		"@app-2 > db INSERT order-7":                                  {},
+		"&< /spool order-6 order-7 replay":                            {},
 	} {
 		const work = "< queue JOB $; !> db INSERT $; > queue ACK"
 		p := newPlayer()
