@@ -29,5 +29,6 @@ func traceCommand() *cobra.Command {
 	flags.BoolVar(&launcher.ClockOnly, "clock-only", false, "report no reads and writes")
 	flags.StringVar(&launcher.ClockDir, "clock-dir", "", "directory of the clock's socket, if it is not --dir")
 	flags.BoolVar(&launcher.DropPtrace, "drop-ptrace", false, "take CAP_SYS_PTRACE from the command")
+	flags.StringSliceVar(&launcher.Borrowed, "borrowed", nil, "capabilities to take from the command, such as KILL")
 	return cmd
 }

@@ -3,6 +3,7 @@ package logtail
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"os"
 	"slices"
@@ -11,8 +12,27 @@ import (
 	"pestle/internal/format"
 )
 
+// A tracer that cannot do its job writes a line with this start into its program's log, and exits with this code.
+const (
+	TracerFailed     = "pestle: the tracer has failed: "
+	TracerFailedCode = 125
+)
+
+// TracerError returns the failure of a tracer that has exited with a code, or nil if its program has
+// ended by itself. offset is the size of the log at the start.
+func TracerError(log string, offset int64, code int) error {
+	if code != TracerFailedCode {
+		return nil
+	}
+	words, _ := Since(log, offset)
+	if why, failed := strings.CutPrefix(words, TracerFailed); failed {
+		return errors.New("its tracer has failed: " + why)
+	}
+	return nil
+}
+
 // Since returns the last lines of a log file that follow an offset. If they show that a Go program
-// crashed, it returns the line with the cause instead, and crash is true.
+// or its tracer crashed, it returns the line with the cause instead, and crash is true.
 func Since(log string, offset int64) (words string, crash bool) {
 	const tail, most, lines = 64 << 10, 64 << 20, 3
 	file, err := os.Open(log)
@@ -35,7 +55,7 @@ func Since(log string, offset int64) (words string, crash bool) {
 			all[i] = strings.TrimSpace(line)
 		}
 		for _, line := range slices.Backward(all) {
-			for _, crash := range []string{"panic: ", "fatal error: ", "SIGABRT: ", "SIGQUIT: ", "SIGSEGV: ", "SIGBUS: "} {
+			for _, crash := range []string{TracerFailed, "panic: ", "fatal error: ", "SIGABRT: ", "SIGQUIT: ", "SIGSEGV: ", "SIGBUS: "} {
 				if strings.HasPrefix(line, crash) {
 					return line, true
 				}
@@ -57,7 +77,8 @@ func Since(log string, offset int64) (words string, crash bool) {
 	case words != "":
 		return words, false
 	case offset > 0:
-		return "(nothing since its latest start)", false
+		earlier, _ := Since(log, 0)
+		return "(nothing since its latest start); before that: " + earlier, false
 	}
 	return "(the log is empty)", false
 }

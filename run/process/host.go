@@ -245,9 +245,13 @@ func (h *Host) await(c *child, incarnation int, program *processgroup.Program) {
 	c.swallowed = c.swallowed || c.wrapped && diedOfStop
 	closing, crashedBy, stopping := h.closing, c.crashedBy, c.stopping
 	c.crashedBy = nil
+	logStart := c.logStart
 	h.mu.Unlock()
 	h.reportDiskEffects(c.name)
 	e := exitOf(c.name, incarnation, program.State(), err)
+	if e.Err == nil {
+		e.Err = logtail.TracerError(h.logOf(c.name), logStart, e.Code)
+	}
 	if killedLater {
 		e.Code, e.Signal, e.How = -1, syscall.SIGKILL, "signal: killed"
 	} else if stopping && e.Signal != 0 && e.Signal == c.StopSignal {

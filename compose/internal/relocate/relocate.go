@@ -66,6 +66,7 @@ func addLibraries(files map[string][]byte, program []byte, libraries map[string]
 			return fmt.Errorf("the name of its library %s is too short to be replaced", old)
 		case i == 0:
 			loaderContent = content
+			content = withoutPreloadFile(content)
 		case bytes.Equal(content, loaderContent): // the loader knows its own name
 			continue
 		}
@@ -77,6 +78,13 @@ func addLibraries(files map[string][]byte, program []byte, libraries map[string]
 		files[moved] = content
 	}
 	return nil
+}
+
+// withoutPreloadFile returns a loader that does not add the libraries which an image lists for every
+// program. They are built for the image's C library. Package preload deals with the variables.
+func withoutPreloadFile(loader []byte) []byte {
+	const list, absent = "/etc/ld.so.preload\x00", Dir + "/not.preload\x00" // of the same length
+	return bytes.ReplaceAll(loader, []byte(list), []byte(absent))
 }
 
 // loadedLibraries returns the paths of this process's libraries, by the names that programs use.

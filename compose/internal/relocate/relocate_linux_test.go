@@ -37,3 +37,14 @@ func TestAProgramLoadsOnlyItsOwnCopies(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLoaderReadsNoListOfTheImage(t *testing.T) {
+	loader := []byte("code\x00/etc/ld.so.preload\x00more")
+	got := withoutPreloadFile(loader)
+	if bytes.Contains(got, []byte("/etc/")) {
+		t.Errorf("the loader still has %q", got)
+	}
+	if len(got) != len(loader) {
+		t.Errorf("the loader's size has changed from %d to %d, which breaks its addresses", len(loader), len(got))
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"pestle/faults/proctree"
+	"pestle/internal/preload"
 	"pestle/internal/processgroup"
 )
 
@@ -60,7 +61,7 @@ func (s *server) answer(conn net.Conn) {
 // run sends the output of a command, and returns the last reply.
 func run(ctx context.Context, c Command, replies *gob.Encoder) reply {
 	setsPath := slices.ContainsFunc(c.Env, func(pair string) bool { return strings.HasPrefix(pair, "PATH=") })
-	if setsPath { // the program would be sought on the server's own path
+	if setsPath || len(c.Args) == 0 { // with another PATH, the program would be sought on the server's own
 		return reply{NotStarted: true}
 	}
 	stdout, err := startRelay(output{replies: replies})
@@ -69,7 +70,7 @@ func run(ctx context.Context, c Command, replies *gob.Encoder) reply {
 	}
 	defer stdout.finish()
 	program, err := processgroup.Start(ctx, processgroup.Command{
-		Args: c.Args, Env: c.Env, Scope: processgroup.Detached,
+		Args: c.Args, Env: append(preload.Additions(c.Args[0]), c.Env...), Scope: processgroup.Detached,
 		Stdout: stdout.input, Stderr: output{replies: replies, isStderr: true},
 	})
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pestle/history/stream"
+	"pestle/internal/preload"
 	"pestle/internal/processgroup"
 	"pestle/internal/wait"
 	"pestle/workload"
@@ -85,7 +86,7 @@ func (p *program) runOnce(ctx context.Context) (*os.ProcessState, error) {
 	defer cancel()
 	output, stdout := io.Pipe()
 	running, err := processgroup.Start(ctx, processgroup.Command{
-		Args: p.Command.Args, Env: p.Command.Env, Dir: p.Command.Dir, Scope: processgroup.CallersGroup,
+		Args: p.Command.Args, Env: append(preload.Restore(os.Environ()), p.Command.Env...), Dir: p.Command.Dir, Scope: processgroup.CallersGroup,
 		PipeStdin: true, Stdout: stdout, Stderr: p.log,
 	})
 	if err != nil {

@@ -29,7 +29,8 @@ type Options struct {
 	ClockOnly bool   // the program is no instance of the service under test, so its calls are not reported
 	ClockDir  string // the directory of the clock's socket, if that is not Dir
 
-	DropPtrace bool // the launcher's container has CAP_SYS_PTRACE only for the launcher
+	DropPtrace bool     // the same as SYS_PTRACE in Borrowed
+	Borrowed   []string // the capabilities that the launcher's container has only for the launcher, such as KILL
 }
 
 // ClockRole says how a launcher takes part in a run's clock.

@@ -34,6 +34,8 @@ func TestMain(m *testing.M) {
 		o.DropPtrace = os.Getenv(dropPtraceVariable) != ""
 		fmt.Println(Run(context.Background(), o))
 		os.Exit(127)
+	case "without-kill":
+		withoutKill()
 	case "program":
 		programs[args[1]](args[2])
 	default:
@@ -45,7 +47,7 @@ var programs = map[string]func(argument string){
 	"timers": runTimers, "socket timeout": runSocketTimeout, "timerfd": runTimerFile, "posix timer": runPOSIXTimer,
 	"pause": runPause, "file": runFile, "spin": runSpinner, "hold": runHold, "dial": runDialer, "ticks": runTicks,
 	"nanosleep": runNanosleep, "serve": runServer, "ask": runAsker, "obey": runObeyer, "listen": runListener,
-	"patient": runPatient, "full queue": runFullQueue,
+	"patient": runPatient, "full queue": runFullQueue, "nobody": runAsNobody,
 }
 
 func must[T any](value T, err error) T {

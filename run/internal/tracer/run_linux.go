@@ -47,7 +47,7 @@ func Run(ctx context.Context, o Options) error {
 	}
 	why := trace(ctx, o, harness)
 	declineClock(o, why)
-	if err := dropPtrace(o); err != nil {
+	if err := dropBorrowed(o); err != nil {
 		return err
 	}
 	return runUntraced(o, harness, why)
@@ -101,13 +101,14 @@ func installFilters(filters byte) error {
 func passGate(fd int, o Options) error {
 	unix.CloseOnExec(fd)
 	gate := os.NewFile(uintptr(fd), "gate")
+	skipPIDsBelow(firstChildPID)
 	var filters byte
 	err := errors.Join(os.Unsetenv(gateVariable), binary.Write(gate, binary.NativeEndian, int32(unix.Gettid())))
 	if err == nil {
 		err = binary.Read(gate, binary.NativeEndian, &filters)
 	}
 	if err == nil {
-		err = errors.Join(installFilters(filters), dropPtrace(o))
+		err = errors.Join(installFilters(filters), dropBorrowed(o))
 	}
 	if err != nil {
 		fmt.Fprint(gate, err)
@@ -217,6 +218,7 @@ func startCopy() (pid int, gate *os.File, err error) {
 		return 0, nil, err
 	}
 	unix.CloseOnExec(ends[0])
+	skipPIDsBelow(programPID)
 	pid, err = syscall.ForkExec("/proc/self/exe", os.Args, &syscall.ProcAttr{
 		Env:   append(os.Environ(), gateVariable+"="+strconv.Itoa(ends[1])),
 		Files: []uintptr{0, 1, 2},

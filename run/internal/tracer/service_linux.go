@@ -136,7 +136,7 @@ func (s *service) obey(o Order) {
 	case th == nil || !th.waiting || th.process.service != s:
 	case o.Verb == Kill:
 		th.waiting = false
-		_ = unix.Kill(th.process.pid, unix.SIGKILL) // fails if the process is already dead
+		tracee.Signal(th.process.pid, unix.SIGKILL)
 	case o.Verb == Pass:
 		th.write = nil
 		s.tracer.resume(th, unix.PTRACE_SYSCALL, 0)

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/run/internal/tracer/internal/tracee"
 	"pestle/run/internal/tracer/internal/wake"
 )
 
@@ -29,7 +30,14 @@ func catchSignals() <-chan os.Signal {
 	sigaction(unix.SIGCHLD, &action{}, nil) // Go's handler would run at every stop
 
 	signals := make(chan os.Signal, 16)
-	signal.Notify(signals, unix.SIGTERM, unix.SIGINT, unix.SIGQUIT, unix.SIGHUP, unix.SIGUSR1, unix.SIGUSR2, unix.SIGWINCH, unix.SIGABRT)
+	signal.Notify(signals, unix.SIGTERM, unix.SIGINT, unix.SIGQUIT, unix.SIGHUP, unix.SIGUSR1, unix.SIGUSR2, unix.SIGWINCH, unix.SIGABRT,
+		unix.SIGALRM, unix.SIGPWR)
+	const firstRealTime, lastRealTime = 35, 64 // the C libraries reserve the lower ones
+	for sig := unix.Signal(firstRealTime); sig <= lastRealTime; sig++ {
+		if sig != wake.Signal {
+			signal.Notify(signals, sig)
+		}
+	}
 	return signals
 }
 
@@ -46,7 +54,7 @@ func (t *tracer) forwardSignals() {
 			if t.signalsRoot && !scriptHasDied {
 				target = t.root
 			}
-			_ = unix.Kill(target, sig) // fails if the service has just exited
+			tracee.Signal(target, sig)
 		})
 	}
 }
@@ -58,7 +66,7 @@ func (t *tracer) stopOrphans() {
 	for pid, p := range t.processes {
 		if group, err := unix.Getpgid(pid); err == nil && t.processes[p.parent] == nil && !sent[group] {
 			sent[group] = true
-			_ = unix.Kill(-group, t.stop) // fails if the group has just exited
+			tracee.Signal(-group, t.stop)
 		}
 	}
 }

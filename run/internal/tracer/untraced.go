@@ -9,6 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"syscall"
+
+	"pestle/internal/preload"
 )
 
 // This file starts a program that cannot be traced.
@@ -50,7 +52,7 @@ func runUntraced(o Options, harness *net.UnixConn, why error) error {
 func execute(args []string) error {
 	path, err := exec.LookPath(args[0])
 	if err == nil {
-		err = syscall.Exec(path, args, os.Environ())
+		err = syscall.Exec(path, args, preload.For(path))
 	}
 	return fmt.Errorf("start %s: %w; check the service's command", args[0], err)
 }
