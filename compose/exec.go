@@ -15,6 +15,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
 
+	"pestle/internal/preload"
 	"pestle/internal/runclock"
 	"pestle/run/driver"
 )
@@ -34,6 +35,11 @@ func (p *process) beginExec(ctx context.Context, o container.ExecOptions) (id st
 	ctx, cancel := uncancelable(ctx)
 	defer cancel()
 	o.AttachStdout, o.AttachStderr = true, true
+	preloads, err := p.preloadsFor(ctx, o.Cmd)
+	if err != nil {
+		return "", streams, err
+	}
+	o.Env = append(preloads, o.Env...)
 	made, err := p.engine.api.ContainerExecCreate(ctx, p.id, o)
 	if err != nil {
 		return "", streams, err
@@ -48,6 +54,22 @@ func (p *process) beginExec(ctx context.Context, o container.ExecOptions) (id st
 		}
 	}
 	return made.ID, streams, nil
+}
+
+// preloadsFor returns the variables with which a command gets the libraries that the container preloads,
+// or else does not get them because it is Pestle's program.
+func (p *process) preloadsFor(ctx context.Context, command []string) ([]string, error) {
+	if p.env.Load() == nil {
+		seen, err := p.engine.api.ContainerInspect(ctx, p.id)
+		if err != nil {
+			return nil, err
+		}
+		p.env.Store(&seen.Config.Env)
+	}
+	if len(command) > 0 && command[0] == programPath {
+		return preload.Hide(*p.env.Load()), nil
+	}
+	return preload.Restore(*p.env.Load()), nil
 }
 
 // exec runs a program in the container to its end. The engine cannot end such a program, so it

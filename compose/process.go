@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
 
+	"pestle/internal/logtail"
 	"pestle/internal/runclock"
 	"pestle/internal/wait"
 	"pestle/run/driver"
@@ -46,6 +47,7 @@ type process struct {
 	freezing  sync.RWMutex
 	frozen    atomic.Bool // the container is paused
 	residence residence
+	env       atomic.Pointer[[]string] // the variables of the container; nil until a further program needs them
 
 	mu          sync.Mutex
 	incarnation int           // number of times the process has been started
@@ -155,6 +157,9 @@ func (p *process) runIncarnation(ctx context.Context, up chan struct{}) driver.E
 		case <-copied:
 		case <-time.After(callWithin):
 			return driver.Exit{Err: fmt.Errorf("wait for %s: its output is still open %v after it exited", p.name, callWithin)}
+		}
+		if err := logtail.TracerError(p.log, logged, int(end.StatusCode)); err != nil {
+			return driver.Exit{Err: fmt.Errorf("the container of %s has ended, because %w", p.name, err)}
 		}
 		size, _ := log.Seek(0, io.SeekEnd)
 		return p.exit(ctx, int(end.StatusCode), size == logged)

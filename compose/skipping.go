@@ -3,6 +3,7 @@ package compose
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"pestle/compose/internal/relocate"
@@ -53,8 +54,8 @@ func (r *launcher) traced(t stack.Tracee) (command []string) {
 	default:
 		command = follow(command)
 	}
-	if command != nil && t.DropPtrace {
-		command = slices.Insert(command, len(traceCommand), "--drop-ptrace")
+	if command != nil && len(t.Borrowed) > 0 {
+		command = slices.Insert(command, len(traceCommand), "--borrowed", strings.Join(t.Borrowed, ","))
 	}
 	return command
 }

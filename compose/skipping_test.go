@@ -14,7 +14,7 @@ import (
 func TestOnlyAClockPutsEveryContainerUnderATracer(t *testing.T) {
 	instance := scenarios.Process{Name: "application-1", Role: faults.Application, Service: "worker"}
 	store := scenarios.Process{Name: "application-db-1", Role: faults.Application, Service: "db", Store: true}
-	const trace, follow = "/.pstl/pestle workload trace --drop-ptrace ", "--clock follow --clock-dir /.pstl "
+	const trace, follow = "/.pstl/pestle workload trace --borrowed KILL,SYS_PTRACE ", "--clock follow --clock-dir /.pstl "
 	const report = "--dir /run/pestle --instance application-1 --service worker -- serve"
 	for _, c := range []struct {
 		process scenarios.Process
@@ -27,7 +27,7 @@ func TestOnlyAClockPutsEveryContainerUnderATracer(t *testing.T) {
 		{store, true, trace + follow + "--instance application-db-1 --clock-only -- serve"},
 	} {
 		r := launcher{Launch: Launch{Plan: scenarios.Plan{Standard: &scenarios.Standard{}}}, task: assignment{OnClock: c.onClock}}
-		got := strings.Join(r.traced(stack.Tracee{Process: c.process, Command: []string{"serve"}, DropPtrace: true}), " ")
+		got := strings.Join(r.traced(stack.Tracee{Process: c.process, Command: []string{"serve"}, Borrowed: []string{"KILL", "SYS_PTRACE"}}), " ")
 		if got != c.want {
 			t.Errorf("%s, on a clock %v: got %q, want %q", c.process.Name, c.onClock, got, c.want)
 		}

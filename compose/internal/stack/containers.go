@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"net"
 	"os"
 	"path"
 	"path/filepath"
@@ -16,6 +17,7 @@ import (
 	"sync"
 
 	"pestle/systems/catalog"
+	"pestle/systems/target"
 )
 
 // This file describes a project's services to the catalog, which recognises the brokers.
@@ -28,6 +30,21 @@ func (p *Project) Containers(ctx context.Context) (list []catalog.Container) {
 		}
 	}
 	return list
+}
+
+// ClientPorts returns, by service, the port at which each broker of the copy serves its clients.
+func (c *Copy) ClientPorts(ctx context.Context) map[string]string {
+	var nodes []target.Node
+	for _, cluster := range catalog.Recognize(c.Containers(ctx)) {
+		if cluster.Refusal == "" {
+			nodes = append(nodes, cluster.Nodes...)
+		}
+	}
+	ports := map[string]string{}
+	for _, n := range append(nodes, c.plan.Target.Running...) { // the scenario overrules a guess
+		_, ports[n.Service], _ = net.SplitHostPort(c.Route(n.Service, n.Address)) // an invalid address has no port
+	}
+	return ports
 }
 
 func (p *Project) describe(ctx context.Context, s *Service) catalog.Container {
@@ -126,4 +143,11 @@ func (c *Copy) recognizedSecret(ctx context.Context, variable string) string {
 		}
 	}
 	return ""
+}
+
+// Mounts reports whether the project mounts something at a directory of a service, or above it.
+func (p *Project) Mounts(service, dir string) bool {
+	s := p.Services[service]
+	isInMemory := slices.ContainsFunc(s.list("tmpfs"), func(entry any) bool { return within(tmpfsPath(entry), dir) })
+	return isInMemory || slices.ContainsFunc(p.mountsOf(s), func(m Mount) bool { return within(m.Target, dir) })
 }

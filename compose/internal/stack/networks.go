@@ -83,6 +83,7 @@ func (m *Model) addPod(process string, agent object, networks map[string]Endpoin
 		"read_only": true, "cap_drop": []string{"ALL"}, "cap_add": []string{"NET_ADMIN", "NET_RAW"}, "security_opt": []string{"no-new-privileges"},
 	})
 	m.dropMachineDomains(agent)
+	m.dropMachineHosts(agent)
 	m.add(process+PodSuffix, agent)
 }
 

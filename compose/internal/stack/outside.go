@@ -25,6 +25,9 @@ type Outside struct {
 	Names   []string // the host names of all services, also of those that do not start
 	Domains []string // the networks, whose names the engine accepts after a service's
 
+	MachineNames []string             // the host names of the engine's machine
+	Published    map[uint16]Published // by the port on that machine
+
 	// OwnTrust has the files that the project itself names in a variable, by service and variable.
 	OwnTrust map[string]map[string]string
 }
@@ -42,7 +45,7 @@ func (c *Copy) outside(site Site) *Outside {
 	if c.plan.Workload.Application == nil || c.Source.Allows(scenarios.AllowNetwork) {
 		return nil
 	}
-	o := &Outside{OwnTrust: map[string]map[string]string{}}
+	o := &Outside{MachineNames: c.machineNames(), Published: c.publishedPorts(), OwnTrust: map[string]map[string]string{}}
 	for _, s := range c.Services {
 		o.Names = append(o.Names, c.Aliases(s)...)
 		for network, e := range s.endpoints() {

@@ -50,3 +50,17 @@ func TestAnAliasIsNoOutsideName(t *testing.T) {
 		t.Errorf("the project's names are %v", m.Outside.Names)
 	}
 }
+
+func TestTheStandInPlaysTheEnginesMachine(t *testing.T) {
+	m := rewritten(t, t.TempDir(), `"extra_hosts": ["host.docker.internal=host-gateway", "my.machine:host-gateway", "other.example=10.1.2.3"],
+		"ports": [{"target": 53, "published": "53", "protocol": "udp"}, {"target": 80}]`, withApplication)
+	if want := map[uint16]Published{7000: {Process: "broker-1", Address: "pestle-broker-1:6379"}}; !maps.Equal(m.Outside.Published, want) {
+		t.Errorf("the published ports are %v", m.Outside.Published)
+	}
+	if !slices.Contains(m.Outside.MachineNames, "my.machine") {
+		t.Errorf("the machine's names are %q", m.Outside.MachineNames)
+	}
+	if hosts := m.services[m.first("app").Name+PodSuffix].(object)["extra_hosts"].([]any); !slices.Equal(hosts, []any{"other.example=10.1.2.3"}) {
+		t.Errorf("the pod keeps the hosts %q", hosts)
+	}
+}

@@ -63,6 +63,7 @@ type Service struct {
 	Healthcheck   healthKeys
 	PostStart     []Hook   `json:"post_start"`
 	CapAdd        []string `json:"cap_add"`
+	CapDrop       []string `json:"cap_drop"`
 	Restart       string
 	Scale         *int
 	Deploy        struct {
@@ -82,6 +83,7 @@ type Endpoint struct {
 // Port is a port that a service publishes.
 type Port struct {
 	Target    int
+	Protocol  string
 	Published any // a number, or a text with a number or a range
 }
 

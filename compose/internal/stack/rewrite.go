@@ -22,6 +22,8 @@ type Site struct {
 	Labels map[string]string
 	Images map[string]Image // by service
 
+	ClientPorts map[string]string // see Copy.ClientPorts
+
 	OwnImage string   // the image with Pestle's program
 	Agent    []string // the command of a network agent in OwnImage
 	Producer []string // the command that starts the producer whose name follows it
@@ -36,8 +38,8 @@ type Site struct {
 // Tracee is the program of a container.
 type Tracee struct {
 	scenarios.Process
-	Command    []string
-	DropPtrace bool // the container would have SYS_PTRACE only for its tracer
+	Command  []string
+	Borrowed []string // the capabilities that the container would have only for its tracer
 }
 
 // Unit is one container of a copy. It is named Site.Name-Process.
@@ -47,6 +49,7 @@ type Unit struct {
 	Pod     string // the process in whose network namespace it runs, or ""
 
 	Needs     map[string]string // the condition on each service that it waits for
+	Awaits    []string          // the services that must be healthy or must have ended before it can start, also through others
 	Late      bool              // it handles the inputs, or depends on a service that does
 	Job       bool              // another service waits for its end
 	SetsUp    bool              // it seems to prepare other services and then end
@@ -55,6 +58,7 @@ type Unit struct {
 	Inherits  bool              // only its image declares its health check
 	PostStart []Hook
 	Ports     []string
+	Serves    string         // the port for its clients if it is a broker, or ""
 	Disks     map[string]int // the number of the disk at each path that can lose power
 }
 
@@ -143,12 +147,12 @@ func (m *Model) addUnit(s *Service, p scenarios.Process) {
 		Late: slices.ContainsFunc(m.WithDependencies(s.Name), m.handlesInputs), Job: m.IsJob(s), Restart: s.restartPolicy(),
 		Health: s.healthCheck(image.HealthCheck), PostStart: s.PostStart, Disks: m.disksOf(s, p),
 	}
+	u.Awaits = m.awaitedBy(s)
+	u.Serves = m.site.ClientPorts[s.Name]
 	u.Inherits = len(s.Healthcheck.Test) == 0
 	u.SetsUp = p.Role == "" && s.SetsUp()
 	for name, d := range s.DependsOn {
-		if u.Needs[name] = cmp.Or(d.Condition, Started); d.Required != nil && !*d.Required {
-			u.Needs[name] = Started
-		}
+		u.Needs[name] = d.condition()
 	}
 	for _, port := range s.Ports {
 		u.Ports = append(u.Ports, strconv.Itoa(port.Target))
@@ -161,42 +165,24 @@ func (m *Model) addUnit(s *Service, p scenarios.Process) {
 	m.Units = append(m.Units, u)
 }
 
-// trace puts a container's command under a tracer if the run wants that, and reports whether it does.
-func (m *Model) trace(service object, s *Service, p scenarios.Process, command []string) bool {
-	if m.site.Trace == nil || len(command) == 0 {
-		return false
-	}
-	// An entry point often changes to another user, whom only this capability lets the tracer inspect.
-	lends := !m.sharesHostProcesses(s) && !s.canTrace()
-	traced := m.site.Trace(Tracee{Process: p, Command: command, DropPtrace: lends})
-	if traced == nil {
-		return false
-	}
-	service["entrypoint"] = traced[:1]
-	service["command"] = traced[1:]
-	if lends {
-		service["cap_add"] = sortedSet(append([]string{"SYS_PTRACE"}, s.CapAdd...))
-	}
-	return true
-}
-
-// sharesHostProcesses reports whether a service is in the PID namespace of the engine's machine,
-// also through another service.
-func (c *Copy) sharesHostProcesses(s *Service) bool {
-	for range c.Services {
-		if name, shares := strings.CutPrefix(s.text("pid"), "service:"); shares && c.Services[name] != nil {
-			s = c.Services[name]
+// awaitedBy returns Unit.Awaits.
+func (m *Model) awaitedBy(s *Service) (names []string) {
+	for _, each := range m.WithDependencies(s.Name) {
+		for name, d := range each.DependsOn {
+			if d.condition() != Started {
+				names = append(names, name)
+			}
 		}
 	}
-	return s.text("pid") == "host"
+	return sortedSet(names)
 }
 
-// canTrace reports whether the project itself gives a service SYS_PTRACE.
-func (s *Service) canTrace() bool {
-	return s.has("privileged") || slices.ContainsFunc(s.CapAdd, func(c string) bool {
-		name := strings.TrimPrefix(strings.ToUpper(c), "CAP_")
-		return name == "SYS_PTRACE" || name == "ALL"
-	})
+// condition returns what a copy waits for.
+func (d Dependency) condition() string {
+	if d.Required != nil && !*d.Required {
+		return Started
+	}
+	return cmp.Or(d.Condition, Started)
 }
 
 // addSenders adds the producers that run application.send.command, as containers of its service.
@@ -213,6 +199,7 @@ func (m *Model) addSenders() {
 			"entrypoint": m.site.Producer, "command": []string{p.Name}, "network_mode": "service:" + p.Name + PodSuffix,
 			"stdin_open": true, "tty": false, "init": false, "volumes": append(service["volumes"].([]any), run),
 		})
+		m.hidePreloads(service, s)
 		m.trace(service, s, scenarios.Process{Name: p.Name, Role: faults.Producer}, append(slices.Clone(m.site.Producer), p.Name))
 	}
 }

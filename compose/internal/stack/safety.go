@@ -58,7 +58,7 @@ func (p *Project) Hazards(s *Service) (list []Hazard) {
 		never(strings.HasPrefix(s.text(key), "container:"), "joins a running container ("+key+")")
 	}
 	powerful := slices.DeleteFunc(slices.Clone(s.CapAdd), func(c string) bool {
-		return slices.Contains(harmlessCapabilities, strings.TrimPrefix(strings.ToUpper(c), "CAP_"))
+		return slices.Contains(harmlessCapabilities, capabilityName(c))
 	})
 	needs("cap_add", len(powerful) > 0, "can change the engine's machine (cap_add: "+strings.Join(powerful, ", ")+")")
 	needs("build", s.Build["privileged"] == true || s.Build["entitlements"] != nil, "has a privileged build")
