@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -132,20 +133,29 @@ func (h *projectHost) runHealthCheck(ctx context.Context, s *service) error {
 	return nil
 }
 
-// checkPorts returns an error if a service has opened none of the ports that it declares, unless it
-// has been running for longer than patience.
+// awaitedPorts returns the ports of which one shows that a service is up. A broker's other ports do not:
+// RabbitMQ opens those of epmd, of its cluster and of its web pages before the one for AMQP.
+func (s *service) awaitedPorts() []string {
+	if s.Serves != "" {
+		return []string{s.Serves}
+	}
+	return s.Ports
+}
+
+// checkPorts returns an error if a service has opened none of its awaited ports, unless it has been
+// running for longer than patience.
 func (s *service) checkPorts(ctx context.Context, patience time.Duration) error {
-	if len(s.Ports) == 0 || s.Pod == "" || time.Since(s.pod.process.startTime()) > patience {
+	if len(s.awaitedPorts()) == 0 || s.Pod == "" || time.Since(s.pod.process.startTime()) > patience {
 		return nil
 	}
 	dialer := net.Dialer{Timeout: time.Second}
-	for _, port := range s.Ports {
+	for _, port := range s.awaitedPorts() {
 		if conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(stack.HostOf(s.Pod), port)); err == nil {
 			conn.Close()
 			return nil
 		}
 	}
-	return errors.New("it has opened none of its ports")
+	return errors.New("it does not listen on port " + strings.Join(s.awaitedPorts(), " or "))
 }
 
 // upWithin returns the time that a service has to become healthy or to end. It is never less than

@@ -80,3 +80,10 @@ func TestOnlyAnInheritedCheckThatNothingWaitsForIsDropped(t *testing.T) {
 		}
 	}
 }
+
+func TestABrokerIsNotUpByItsOtherPorts(t *testing.T) {
+	s := newService(stack.Unit{Ports: []string{"4369", "5672", "25672"}, Serves: "5672"}, nil)
+	if got := s.awaitedPorts(); !slices.Equal(got, []string{"5672"}) {
+		t.Errorf("got %q", got)
+	}
+}

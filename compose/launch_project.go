@@ -132,7 +132,7 @@ func (r *launcher) createProject(ctx context.Context) error {
 		Producer: []string{programPath, InsideCommand},
 		Program:  stack.Mount{Source: o.programVolume().Source, Target: o.programVolume().Target},
 		Run:      stack.Mount{Source: o.runVolume().Source, Target: runPath}, RunPath: r.runMountpoint,
-		Trace: r.traced,
+		Trace: r.traced, ClientPorts: r.copy.ClientPorts(ctx),
 	}
 	r.warnOfPauses()
 	err := r.engine.pullMissing(ctx, r.copy, r.Progress)

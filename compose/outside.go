@@ -3,7 +3,10 @@ package compose
 import (
 	"context"
 	"fmt"
+	"maps"
+	"net"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"pestle/compose/internal/outside"
@@ -39,7 +42,10 @@ func (h *projectHost) startStandIn(ctx context.Context) (err error) {
 			calls = append(calls, e.Calls)
 		}
 	}
-	h.outside, err = outside.New(outside.Options{Responses: a.Outside, Effects: calls, ServiceAt: h.serviceAt, TrustDir: stack.TrustDir})
+	h.outside, err = outside.New(outside.Options{
+		Responses: a.Outside, Effects: calls, ServiceAt: h.serviceAt, TrustDir: stack.TrustDir,
+		MachineNames: h.task.Outside.MachineNames, Published: slices.Sorted(maps.Keys(h.task.Outside.Published)), DialPublished: h.dialPublished,
+	})
 	if err == nil {
 		err = h.writeTrust()
 	}
@@ -77,6 +83,23 @@ func (h *projectHost) connectStandIn(ctx context.Context) error {
 		_, err := p.agent.Call(ctx, agent.Request{Op: agent.Resolve, Names: names})
 		return err
 	}))
+}
+
+// dialPublished connects to the service that would publish a port. It adds no probes, which the client
+// has not asked for.
+func (h *projectHost) dialPublished(port uint16) (net.Conn, error) {
+	dialer := net.Dialer{KeepAlive: -1}
+	return dialer.DialContext(h.ctx, "tcp4", h.task.Outside.Published[port].Address)
+}
+
+// PublisherAt returns the process and the service to which a port of the engine's machine leads, or
+// nothing for any other address. The driver looks for this method.
+func (h *projectHost) PublisherAt(address netip.AddrPort) (process, service string) {
+	if !h.outside.IsPublished(address) {
+		return "", ""
+	}
+	s := h.serviceOf(h.task.Outside.Published[address.Port()].Process)
+	return s.Process, s.Service
 }
 
 // serviceAt names the service at an address, or all services that share its network namespace.

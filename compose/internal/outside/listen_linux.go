@@ -21,7 +21,7 @@ import (
 
 // Listen begins to answer in all networks of this network namespace, which must be a container's own.
 // taken has the addresses of the other containers. It needs NET_ADMIN and NET_BIND_SERVICE. If the
-// kernel has no TPROXY, only the usual ports are answered.
+// kernel has no TPROXY, only the usual and the published ports are answered.
 func (s *StandIn) Listen(taken []netip.Addr) (err error) {
 	s.hosts.taken = taken
 	s.hosts.subnets, err = findSubnets()
@@ -33,7 +33,9 @@ func (s *StandIn) Listen(taken []netip.Addr) (err error) {
 		return err
 	}
 	s.serveNames(names)
-	usual := slices.Concat(webPorts, mailPorts, secureMailPorts)
+	usual := slices.Concat(webPorts, mailPorts, secureMailPorts, s.options.Published)
+	slices.Sort(usual)
+	usual = slices.Compact(usual)
 	for _, port := range usual {
 		listener, err := listen(port, nil)
 		if err != nil {

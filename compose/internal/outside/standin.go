@@ -1,7 +1,7 @@
 // Package outside stands in for every host outside the copy of a Compose project. It gives each host
 // name an address in the copy's own networks, answers HTTP, HTTPS and SMTP there, and records the
-// calls. It runs in the harness, so it is on the run's clock. It never opens a connection, and it
-// injects no fault: the tracers do that, as for any other peer.
+// calls. It runs in the harness, so it is on the run's clock. It connects only to the ports that the
+// copy's services would publish, and it injects no fault: the tracers do that, as for any other peer.
 //
 //	s, err := outside.New(outside.Options{Responses: app.Outside, Effects: patterns, ServiceAt: serviceAt})
 //	err = s.Listen(addressesOfContainers)
@@ -32,6 +32,10 @@ type Options struct {
 	Effects   []scenarios.CallPattern // each selects the calls of one listing; see StandIn.Effects
 	ServiceAt func(netip.Addr) string // names the service that has an address, or returns ""
 	TrustDir  string                  // where the services find PEMFile and JavaFile; only messages use it
+
+	MachineNames  []string // the host names of the engine's machine
+	Published     []uint16 // its ports that lead to a service
+	DialPublished func(port uint16) (net.Conn, error)
 }
 
 // StandIn answers the calls to outside hosts. It is safe for concurrent use. The methods that only
@@ -131,6 +135,9 @@ func (s *StandIn) serve(conn net.Conn) {
 	var served bool
 	switch {
 	case r.host == "":
+	case s.isPublished(r):
+		s.relay(conn, r.port)
+		return
 	case slices.Contains(greetedPorts, r.port):
 		s.clients.note(r, spokeOtherProtocol)
 	case slices.Contains(secureMailPorts, r.port):

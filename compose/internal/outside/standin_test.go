@@ -1,6 +1,7 @@
 package outside
 
 import (
+	"bufio"
 	"bytes"
 	"compress/gzip"
 	"context"
@@ -414,5 +415,23 @@ func TestANilStandInHasNothing(t *testing.T) {
 	s.Close()
 	if got := fmt.Sprint(s.Calls(), len(s.Effects("")), s.Refusals(), s.HostAt(worker)); got != "[] 0 []" {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestOnlyAPublishedPortOfTheMachineLeadsToAService(t *testing.T) {
+	const machine, fromService = "host.docker.internal", "from the service"
+	w := newWorld(t, Options{MachineNames: []string{machine}, Published: []uint16{8000}, DialPublished: func(uint16) (net.Conn, error) {
+		near, far := net.Pipe()
+		go func() {
+			defer far.Close()
+			_, _ = http.ReadRequest(bufio.NewReader(far))
+			fmt.Fprint(far, "HTTP/1.0 200 OK\r\n\r\n"+fromService)
+		}()
+		return near, nil
+	}})
+	for address, want := range map[string]bool{machine + ":8000": true, machine + ":8080": false, "api.example:8000": false} {
+		if got := w.request("GET http://"+address+"/", ""); strings.Contains(got, fromService) != want {
+			t.Errorf("%s answers %q", address, got)
+		}
 	}
 }

@@ -43,6 +43,11 @@ type standIn interface {
 	OutsideRefusals() []string
 }
 
+// publisher is a Project whose services can also be reached through the ports that they publish.
+type publisher interface {
+	PublisherAt(netip.AddrPort) (process, service string)
+}
+
 // querier is a Project with a quicker form of Exec, which relies on a process in the container.
 type querier interface {
 	Query(ctx context.Context, process string, c systems.Command, stdout, stderr io.Writer) error
@@ -113,6 +118,12 @@ func (r containers) PeerAt(address string) (process, name string) {
 	at, err := netip.ParseAddrPort(address)
 	if err != nil {
 		return "", ""
+	}
+	if p, publishes := r.project.(publisher); publishes {
+		process, name = p.PublisherAt(at)
+	}
+	if process != "" {
+		return process, name
 	}
 	return r.project.ProcessAt(at.Addr())
 }
