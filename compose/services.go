@@ -50,6 +50,7 @@ type service struct {
 	unchecked  atomic.Bool // its image's health check has turned out not to apply to it
 	lasted     atomic.Bool // one of its starts has shown that it works under its tracer
 	restarts   atomic.Int32
+	lastExit   atomic.Pointer[driver.Exit] // nil until it has exited
 
 	firstChecks firstChecks
 }
@@ -96,6 +97,20 @@ func (h *projectHost) bringUp(ctx context.Context) error {
 	}
 	waits.Wait()
 	return h.Failure()
+}
+
+// StartsAfter returns, for each container, the containers that must be healthy or must have ended before
+// it can start. The driver looks for this method.
+func (h *projectHost) StartsAfter() map[string][]string {
+	all := map[string][]string{}
+	for _, u := range h.task.Units {
+		for _, other := range h.task.Units {
+			if slices.Contains(u.Awaits, other.Service) {
+				all[u.Process] = append(all[u.Process], other.Process)
+			}
+		}
+	}
+	return all
 }
 
 // Failure implements driver.Project.
@@ -200,13 +215,19 @@ func (h *projectHost) announce(s *service, waited time.Duration, why error) {
 	}
 }
 
-func (h *projectHost) startError(s *service, problem string) error {
-	h.blameTracer(s)
+// startupLines quotes the lines of a service's log that best say why it does not start. Each line but
+// the first is indented.
+func (h *projectHost) startupLines(s *service) string {
 	log := strings.Join(evidence.StartupLines(s.pod.process.log), "\n    ")
 	if log == "" {
 		log, _ = h.LastWords(s.Process)
 	}
-	err := fmt.Errorf("the service %s %s\n  %s says:\n    %s", s.Service, problem, rundir.Log("", s.Process), log)
+	return log
+}
+
+func (h *projectHost) startError(s *service, problem string) error {
+	h.blameTracer(s)
+	err := fmt.Errorf("the service %s %s\n  %s says:\n    %s", s.Service, problem, rundir.Log("", s.Process), h.startupLines(s))
 	if h.layout.Plan.Target.Image != "" {
 		return imageError(err)
 	}
@@ -238,6 +259,7 @@ func (h *projectHost) launch(s *service, first func(context.Context) error) {
 // exited passes an exit to the driver, or else applies the service's restart policy.
 func (h *projectHost) exited(s *service, e driver.Exit) {
 	s.noteExit(e)
+	s.lastExit.Store(&e)
 	switch {
 	case h.ctx.Err() != nil:
 	case e.Err != nil:

@@ -16,7 +16,8 @@ import (
 
 // application is the machine's view of the application's effects.
 type application struct {
-	inputs *inputs.Record
+	inputs      *inputs.Record
+	startsAfter map[string][]string // Config.StartsAfter
 
 	effects    int64 // number of effects seen, apart from those of an input that still lacked another
 	inWindow   int64 // the number of effects when the open quiet window began

@@ -33,6 +33,9 @@ type Config struct {
 	// SlowStarts is true if a process takes much longer to start than the plan allows for, as a
 	// container does. A timed fault then waits until some broker serves.
 	SlowStarts bool
+	// StartsAfter lists, by process, the processes that must be ready before its first start. If it is
+	// nil, the programs of an application start one after another.
+	StartsAfter map[string][]string
 	// UndoesDirectories reports whether a power loss can undo unsynced changes of directories in
 	// this world. If it is nil, none can.
 	UndoesDirectories func(faults.Fault) bool
@@ -113,6 +116,7 @@ func New(c Config) *Machine {
 	m.reboot.allowed = c.RealTime && !m.externalBrokers() && c.Plan.Target.Size() > 1
 	m.replicas = newReplicaReading(c.Plan)
 	m.waits.slowStarts = c.SlowStarts
+	m.application.startsAfter = c.StartsAfter
 	m.adaptFaults(c)
 	m.hasFilePoints = slices.ContainsFunc(m.planned, faults.Fault.AtFilePoint)
 	m.watchdog.longest = longestFault(m.planned)

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -32,6 +33,35 @@ func TestServicesStartInOrderAndStoresStopLast(t *testing.T) {
 		}
 		if strings.Join(got, " ") != step.want {
 			t.Errorf("step %d starts or stops %v, want %q", i, got, step.want)
+		}
+	}
+}
+
+func TestIndependentServicesStartTogether(t *testing.T) {
+	services := []scenarios.Service{{Name: "api", Instances: 1}, {Name: "stock", Instances: 1}, {Name: "audit", Instances: 1}, {Name: "db", Instances: 1, Store: true}}
+	ownCheck := slices.Clone(services)
+	ownCheck[0].Ready = &scenarios.Readiness{Log: "migrated"}
+	for want, list := range map[string][]scenarios.Service{"db-1, stock-1 audit-1, api-1": services, "db-1, api-1, stock-1, audit-1": ownCheck} {
+		m := New(Config{
+			Plan:        scenarios.Plan{Workload: scenarios.Workload{Application: &scenarios.Application{Processes: list}}},
+			StartsAfter: map[string][]string{"application-api-1": {"application-stock-1"}},
+		})
+		var waves []string
+		for m.fx = (&Effects{}); !m.startNextService(); m.fx = (&Effects{}) {
+			var wave []string
+			for _, e := range m.fx.List {
+				if e.Kind == Start {
+					wave = append(wave, strings.TrimPrefix(e.Process, "application-"))
+					m.ready(m.process(e.Process), "")
+				}
+			}
+			if wave == nil {
+				t.Fatalf("nothing starts after %q", waves)
+			}
+			waves = append(waves, strings.Join(wave, " "))
+		}
+		if got := strings.Join(waves, ", "); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

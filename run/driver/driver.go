@@ -265,6 +265,9 @@ func (l *runner) prepare(ctx context.Context) error {
 	if host, ok := l.Host.(slowHost); ok {
 		config.SlowStarts = host.StartsSlowly()
 	}
+	if host, ok := l.Host.(orderedHost); ok {
+		config.StartsAfter = host.StartsAfter()
+	}
 	l.machine = run.New(config)
 	l.inbox = newInbox(l.Dir, scenarios.Streams(l.Plan), l.sink)
 	l.history, err = newHistoryWriter(rundir.History(l.Dir, scenarios.Harness))

@@ -91,6 +91,11 @@ type DirectoryUndoer interface {
 	UndoesDirectories(f faults.Fault) bool
 }
 
+// orderedHost is a Host that knows run.Config.StartsAfter.
+type orderedHost interface {
+	StartsAfter() map[string][]string
+}
+
 // slowHost is a Host that can say whether run.Config.SlowStarts applies to it.
 type slowHost interface {
 	StartsSlowly() bool
