@@ -97,11 +97,35 @@ func (c *classroom) serviceRunBy(process string) string {
 func (h *projectHost) logEndings() (lines []string) {
 	for _, s := range h.services {
 		if isInstance(s.pod.Process) {
-			words, _ := h.LastWords(s.Process)
-			lines = append(lines, fmt.Sprintf("The log of %s ends: %.400s", s.Service, words))
+			lines = append(lines, h.logEnding(s))
 		}
 	}
 	return lines
+}
+
+func (h *projectHost) logEnding(s *service) string {
+	if last := s.lastExit.Load(); last != nil {
+		return fmt.Sprintf("%s has exited %s, last with %s. Its log says:\n    %s", s.Service, times(last.Life), last.How, h.startupLines(s))
+	}
+	words, _ := h.LastWords(s.Process)
+	return fmt.Sprintf("The log of %s ends: %.400s", s.Service, words)
+}
+
+func times(n int) string {
+	if n == 1 {
+		return "once"
+	}
+	return fmt.Sprint(n, " times")
+}
+
+// Exits implements learn.World.
+func (c *classroom) Exits(service string) (sum int) {
+	for _, s := range c.host.services {
+		if last := s.lastExit.Load(); last != nil && s.Service == service {
+			sum += last.Life
+		}
+	}
+	return sum
 }
 
 // startServices starts the team's services, and the container for an example's command.
@@ -149,6 +173,9 @@ func (c *classroom) sender() *pod {
 	return c.host.byName[c.host.layout.Plan.Workload.Producers[0].Name]
 }
 
+// loopingAfter is the number of exits at which the user is shown a log. One exit is usual, while a store starts.
+const loopingAfter = 2
+
 // restartExited restarts the team's services, as a run does.
 func (c *classroom) restartExited(ctx context.Context) {
 	h := c.host
@@ -165,6 +192,9 @@ func (c *classroom) restartExited(ctx context.Context) {
 			case e.Life > earlyRestarts:
 				h.fail(h.startError(s, "keeps exiting"))
 			default:
+				if e.Life == loopingAfter {
+					c.Progress("note: " + h.logEnding(s))
+				}
 				time.AfterFunc(2*restartAfter, func() {
 					if ctx.Err() == nil && h.ctx.Err() == nil {
 						_ = h.Start(e.Process) // a service's start reports its failure as an exit

@@ -25,6 +25,8 @@ func (d *Draft) readable(service string) (store learn.Store, found bool) {
 			cmp.Or(v.refer("-U ", "POSTGRES_USER", "POSTGRESQL_USERNAME", "PGUSER"), "-U postgres ") + "-d postgres "
 	case learn.MySQL, learn.MariaDB:
 		client = v.mysqlClient(strings.ToLower(store.Kind))
+	case learn.MongoDB:
+		client = v.mongoClient()
 	}
 	if i := slices.IndexFunc(d.clusters, func(c catalog.Cluster) bool { return c.Has(service) && isKeyValue(c) }); i >= 0 {
 		store.Kind = learn.KeyValue
@@ -41,6 +43,17 @@ func (v variables) mysqlClient(program string) string {
 		user, password = own, v.refer("MYSQL_PWD=", "MARIADB_PASSWORD", "MYSQL_PASSWORD")
 	}
 	return password + program + " -NB " + user
+}
+
+// mongoClient uses the old shell only in an image without mongosh.
+func (v variables) mongoClient() string {
+	const program = `"$(command -v mongosh || echo mongo)" --quiet `
+	password := v.refer("-p ", "MONGO_INITDB_ROOT_PASSWORD", "MONGODB_INITDB_ROOT_PASSWORD", "MONGODB_ROOT_PASSWORD")
+	if password == "" {
+		return program
+	}
+	user := cmp.Or(v.refer("-u ", "MONGO_INITDB_ROOT_USERNAME", "MONGODB_INITDB_ROOT_USERNAME", "MONGODB_ROOT_USER"), "-u root ")
+	return program + user + password + "--authenticationDatabase admin "
 }
 
 // isKeyValue reports whether a broker also stores keys, so that it may be a cache or hold a job library's queues.

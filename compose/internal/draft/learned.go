@@ -49,6 +49,10 @@ func (l *Lesson) Draft(path learn.Path) (*Draft, error) {
 	if idle := slices.DeleteFunc(slices.Clone(l.Task.Services), func(s string) bool { return slices.Contains(handlersOf(path), s) }); len(idle) > 0 {
 		d.Notes = append(d.Notes, "The example did not reach "+strings.Join(idle, ", ")+", which will run without faults.")
 	}
+	if len(path.Idle) > 0 {
+		d.Warnings = append(d.Warnings, "No worker has read the example, so the effect is only what the service that answers has stored. If "+
+			strings.Join(path.Idle, " or ")+" should work on it, correct the example or the project, and run init again.")
+	}
 	if path.Effect.Early {
 		d.Warnings = append(d.Warnings, "No effect was seen to come after the answer. If your service works on after it answers, this test may miss a loss; then make application.effects list the result of that work.")
 	}
@@ -129,7 +133,7 @@ func (l *Lesson) phaseKeys() (keys string) {
 		keys += fmt.Sprintf("  recovery: %s   # the time that the broker may take to restart\n", l.draft.chosen.Recovery)
 	}
 	if l.Task.Example.Command != nil {
-		keys += "  warm_up: {acks: 2, within: 3m}\n"
+		keys += "  warm_up: {acks: 2}\n"
 	}
 	if keys == "" {
 		return ""

@@ -42,6 +42,7 @@ type follower struct {
 	stores   []*Store
 	unread   map[string]error // why a store could not be read, by its service
 	workers  []string
+	idle     []string          // the services that were taken for workers, but have read no input
 	contacts []appnote.Contact // during the latest input
 }
 
@@ -58,14 +59,9 @@ func Follow(ctx context.Context, task Task, world World) (Path, error) {
 		return Path{}, err
 	}
 	f.findWorkers(ctx)
-	var t *trace
-	var found []Effect
-	for i := 0; i < len(patience) && len(found) == 0; i++ {
-		var err error
-		t, found, err = f.explore(ctx, patience[i])
-		if err != nil {
-			return Path{}, err
-		}
+	t, found, err := f.search(ctx)
+	if err != nil {
+		return Path{}, err
 	}
 	if len(found) == 0 {
 		return Path{}, f.explainMiss(t, "found no effect of the example")
@@ -75,6 +71,35 @@ func Follow(ctx context.Context, task Task, world World) (Path, error) {
 	}
 	world.EndSample(t.id)
 	return f.confirm(ctx, found)
+}
+
+// search explores further inputs until one has an effect. If the workers turn out to have no part in
+// the work, it looks for what the services that answer do by themselves.
+func (f *follower) search(ctx context.Context) (t *trace, found []Effect, err error) {
+	var exits int
+	for _, within := range patience {
+		exits = f.workersExits()
+		t, found, err = f.explore(ctx, within)
+		if err != nil || len(found) > 0 {
+			return t, found, err
+		}
+	}
+	readsInput := func(worker string) bool { return f.readsID(worker, append(f.peersOf(worker), "")) }
+	isAnswered := len(f.workers) > 0 && slices.ContainsFunc(f.Services, f.isEntry)
+	keepExiting := f.workersExits() > exits
+	if !isAnswered || keepExiting || slices.ContainsFunc(f.workers, readsInput) {
+		return t, nil, nil
+	}
+	f.idle = f.workers
+	f.workers = nil
+	return f.explore(ctx, patience[0])
+}
+
+func (f *follower) workersExits() (sum int) {
+	for _, service := range f.workers {
+		sum += f.world.Exits(service)
+	}
+	return sum
 }
 
 func (f *follower) pause(ctx context.Context, length time.Duration) error {
@@ -238,7 +263,7 @@ func (f *follower) confirm(ctx context.Context, found []Effect) (Path, error) {
 	}
 	f.world.EndSample(t.id)
 	steps := f.world.Steps()
-	p := Path{IDForm: f.idForm, Handlers: f.handlers(steps), Effect: checks[best].Effect}
+	p := Path{IDForm: f.idForm, Handlers: f.handlers(steps), Idle: f.idle, Effect: checks[best].Effect}
 	t.readings = append(t.readings[:1], reading{calls: f.world.Calls()})
 	others := slices.DeleteFunc(checks[best+1:], func(c check) bool { return !c.holds(t) })
 	checks = append([]check{checks[best]}, others...)

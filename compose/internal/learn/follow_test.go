@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -112,6 +113,7 @@ func (s *shop) Steps() []appnote.Step { return []appnote.Step{{Service: "worker"
 func (s *shop) Hold(_ context.Context, _ []string, held bool) error { s.held = held; return nil }
 func (s *shop) Calls() []Call                                       { return s.calls }
 func (s *shop) Now() time.Time                                      { return s.now }
+func (*shop) Exits(string) int                                      { return 0 }
 func (*shop) Failure() error                                        { return nil }
 func (*shop) Progress(string)                                       {}
 func (*shop) BeginSample()                                          {}
@@ -246,6 +248,58 @@ func TestAFailedJobIsNoEffect(t *testing.T) {
 		_, err := Follow(t.Context(), task, jobLibrary{s, registry})
 		if (err != nil) != refused {
 			t.Errorf("%s: got the error %v", registry, err)
+		}
+	}
+}
+
+// idleWorker is a shop whose worker never reads an input.
+type idleWorker struct {
+	*shop
+	crashes bool
+}
+
+func (w idleWorker) Contacts() []appnote.Contact {
+	return slices.DeleteFunc(w.shop.Contacts(), func(c appnote.Contact) bool { return c.ReadID })
+}
+
+func (w idleWorker) Exits(string) int {
+	if w.crashes {
+		return len(w.jobs)
+	}
+	return 0
+}
+
+func TestAnIdleWorkerHidesNoEffect(t *testing.T) {
+	s := &shop{api: "INSERT INTO invoices (order_id) VALUES ('$1')"}
+	path, err := Follow(t.Context(), s.open(t, schema, withID), idleWorker{shop: s})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := fmt.Sprint(path.Effect.What, "; ", len(path.Handlers), " handler; idle: ", path.Idle)
+	if want := "a new row of invoices in api; 1 handler; idle: [worker]"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAWorkerThatKeepsExitingIsNotIdle(t *testing.T) {
+	s := &shop{api: order}
+	if path, err := Follow(t.Context(), s.open(t, schema, withID), idleWorker{shop: s, crashes: true}); err == nil {
+		t.Errorf("got the effect %q", path.Effect.What)
+	}
+}
+
+func TestADocumentsEffectIsListedByAScript(t *testing.T) {
+	store := &Store{Service: "db", Kind: MongoDB, Client: []string{"mongosh"}}
+	order := func(status string) []record {
+		return store.parseDump([]byte("shop\tit's\t" + `{"_id": "65f0", "ref": "producer-1-7", "status": "` + status + `"}`))
+	}
+	e, _ := mark{text: "producer-1-7"}.rowEffect(history{order("pending"), order("paid")})
+	for _, want := range []string{
+		"a change of status to paid in a document of it's in db", `db.getSiblingDB('shop').getCollection('it\'s')`,
+		`/^[\s\S]*producer-[\s\S]*$/.test(text('ref')) && ['paid', `, `].includes(text('status').toLowerCase())) print(text('ref')`,
+	} {
+		if got := fmt.Sprint(e.What, e.Command); !strings.Contains(got, want) {
+			t.Errorf("%s\nlacks %s", got, want)
 		}
 	}
 }

@@ -45,6 +45,8 @@ type World interface {
 	Subscribe(ctx context.Context, name string) (target.Names, func() []string, error)
 	// Calls returns the calls to outside hosts so far.
 	Calls() []Call
+	// Exits returns how often a service has exited by itself.
+	Exits(service string) int
 	// Failure returns the reason why the copy cannot work any longer, or nil.
 	Failure() error
 	// Now and Sleep are the clock.
@@ -73,6 +75,7 @@ type Path struct {
 	IDForm   string // see workload.Input
 	Topic    string // the topic to which the example was published, which the services may have named
 	Handlers []Handler
+	Idle     []string // the services that seemed to be workers, but have read no input
 	Effect   Effect
 	Further  []Effect // the effects that accompany it, and that a further input had too
 	Others   []string // describes the effects that were seen, but are not to be checked

@@ -25,6 +25,9 @@ func (f *follower) handlers(steps []appnote.Step) (list []Handler) {
 		return &list[i]
 	}
 	for _, s := range steps {
+		if slices.Contains(f.idle, s.Service) {
+			continue
+		}
 		h := add(s.Service)
 		if !slices.Contains(h.Steps, s.Name) {
 			h.Steps = append(h.Steps, s.Name)
@@ -130,7 +133,7 @@ func (f *follower) explainMiss(t *trace, problem string) error {
 	} else {
 		lines = append(lines, "No store has its id.")
 	}
-	for _, service := range f.workers {
+	for _, service := range slices.Concat(f.workers, f.idle) {
 		if !f.readsID(service, f.peersOf(service)) {
 			lines = append(lines, service+" has not read its id.")
 		}

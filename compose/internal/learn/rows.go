@@ -2,7 +2,6 @@ package learn
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -67,20 +66,15 @@ func (m mark) rowEffect(h history) (e Effect, found bool) {
 	if _, hasID := row.fields["id"]; hasID && m.isShort() && m.in(row.fields["id"]) && len(h.held()) > 0 {
 		column = "id"
 	}
-	selected := s.identifier(column)
-	if s.Kind == PostgreSQL && strings.Contains(row.fields[column], "\n") { // the other clients print a value on one line
-		selected = "replace(" + s.asText(column) + ", chr(10), ' ')"
-	}
 	if filter := m.filter(s, column, row.fields[column]); filter != "" {
 		conditions = append([]string{filter}, conditions...)
 	}
-	sql := "SELECT " + selected + " FROM " + row.table
-	if len(conditions) > 0 {
-		sql += " WHERE " + strings.Join(conditions, " AND ")
+	if s.Kind == MongoDB {
+		e.What = strings.Replace(e.What, " row of ", " document of ", 1)
 	}
 	e.What += strings.Trim(row.table, "\"`") + " in " + s.Service
 	e.Service = s.Service
-	e.Command = s.query(row.database, sql)
+	e.Command = s.listing(row, column, conditions)
 	e.rank = rankRow
 	if bookkeeping.MatchString(row.table) {
 		e.rank = rankBookkeeping
@@ -94,9 +88,9 @@ func (m mark) filter(s *Store, column, value string) string {
 	case m.prefix() == "":
 		return ""
 	case m.form == workload.IDInteger && value == m.text:
-		return s.asText(column) + " LIKE '121_______'"
+		return s.isLike(column, "121_______")
 	}
-	return s.asText(column) + " LIKE " + literal("%"+m.prefix()+"%")
+	return s.isLike(column, "%"+m.prefix()+"%")
 }
 
 // newRow returns a row that has appeared, and the conditions that tell it from the other rows of its input.
@@ -114,7 +108,7 @@ func newRow(h history) (row record, conditions []string, finished bool) {
 		if column == "" {
 			return row, nil, len(h.held()) == 0
 		}
-		return row, []string{row.store.asText(column) + " = " + literal(row.fields[column])}, !isInProgress(row.fields[column])
+		return row, []string{row.store.equals(column, row.fields[column])}, !isInProgress(row.fields[column])
 	}
 	column := stateColumnOf(row)
 	if column == "" {
@@ -123,7 +117,7 @@ func newRow(h history) (row record, conditions []string, finished bool) {
 	state := row.fields[column]
 	condition := isFinished(h, column)
 	if isAttempt(row) && !slices.Contains(refusals, strings.ToLower(state)) { // a failed attempt ends nothing, and its retry can be lost
-		condition = row.store.asText(column) + " = " + literal(state)
+		condition = row.store.equals(column, state)
 	}
 	return row, []string{condition}, !isInProgress(state)
 }
@@ -189,9 +183,9 @@ func changeOf(h history) (change string, conditions []string) {
 	case column != "":
 		return column + " to " + after.fields[column], []string{isFinished(h, column)}
 	case flag != "":
-		return flag, []string{s.asText(flag) + " NOT IN ('', '0', 'false')"}
+		return flag, []string{s.isAmong(s.asText(flag), []string{"", "0", "false"}, false)}
 	case filled != "":
-		return filled, []string{s.identifier(filled) + " IS NOT NULL"}
+		return filled, []string{s.isSet(filled)}
 	}
 	return "", nil
 }
@@ -199,13 +193,6 @@ func changeOf(h history) (change string, conditions []string) {
 // isFinished returns the condition that a row's state shows finished work.
 func isFinished(h history, column string) string {
 	states, finished := judgeStates(h, func(r record) string { return r.fields[column] })
-	var literals []string
-	for _, state := range states {
-		literals = append(literals, literal(state))
-	}
-	operator := "NOT IN"
-	if finished {
-		operator = "IN"
-	}
-	return fmt.Sprintf("lower(%s) %s (%s)", h.last()[0].store.asText(column), operator, strings.Join(literals, ", "))
+	s := h.last()[0].store
+	return s.isAmong(s.inLowerCase(column), states, finished)
 }

@@ -3,9 +3,7 @@ package learn
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"slices"
-	"strings"
 )
 
 // This file reads all that a store holds.
@@ -16,6 +14,7 @@ const (
 	MySQL      = "MySQL"
 	MariaDB    = "MariaDB"
 	SQLite     = "SQLite"
+	MongoDB    = "MongoDB"
 	KeyValue   = "Redis"
 )
 
@@ -25,7 +24,7 @@ type Store struct {
 	Client        []string // the command of its client, with the login; further arguments follow it
 }
 
-// record is a row, or one value of a key.
+// record is a row, a document, or one value of a key.
 type record struct {
 	store           *Store
 	database, table string            // for a key, table is its type
@@ -47,6 +46,17 @@ const (
 		"GROUP_CONCAT(QUOTE(column_name), ', `', column_name, '`'), ') FROM `', table_schema, '`.`', table_name, '` LIMIT 2000;') FROM information_schema.columns " +
 		"WHERE table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema') AND data_type NOT REGEXP 'blob|binary|bit|geometry|point' GROUP BY table_schema, table_name"
 	mysqlDump = `set -e; queries=$("$@" -r -e "$0"); printf '%s\n' "$queries" | "$@" -r --force`
+
+	documentsDump = `db.adminCommand({listDatabases: 1, nameOnly: true}).databases.forEach(function (each) {
+	if (['admin', 'config', 'local'].includes(each.name)) return
+	var database = db.getSiblingDB(each.name)
+	database.getCollectionInfos({type: 'collection'}).forEach(function (collection) {
+		if (collection.name.startsWith('system.')) return
+		database.getCollection(collection.name).find().sort({$natural: -1}).limit(2000).toArray().forEach(function (stored) {
+			print(each.name + '\t' + collection.name + '\t' + JSON.stringify(stored))
+		})
+	})
+})`
 
 	keysDump = `local lines = {}
 for db = 0, 15 do
@@ -75,6 +85,8 @@ func (s *Store) dumpCommand() []string {
 		return slices.Concat([]string{"sh", "-c", postgresDump, postgresTables}, s.Client)
 	case MySQL, MariaDB:
 		return slices.Concat([]string{"sh", "-c", mysqlDump, mysqlTables}, s.Client)
+	case MongoDB:
+		return s.command("--eval", documentsDump)
 	case KeyValue:
 		return s.command("EVAL", keysDump, "0")
 	}
@@ -114,23 +126,3 @@ func (s *Store) query(database, sql string) []string {
 	}
 	return s.command("-D", database, "-e", sql)
 }
-
-// identifier returns a column's name for a query.
-func (s *Store) identifier(name string) string {
-	quote := `"`
-	if s.Kind == MySQL || s.Kind == MariaDB {
-		quote = "`"
-	}
-	return quote + strings.ReplaceAll(name, quote, quote+quote) + quote
-}
-
-// asText returns the expression for a column's value as text.
-func (s *Store) asText(column string) string {
-	if s.Kind == MySQL || s.Kind == MariaDB {
-		return fmt.Sprintf("CAST(%s AS CHAR)", s.identifier(column))
-	}
-	return fmt.Sprintf("CAST(%s AS text)", s.identifier(column))
-}
-
-// literal returns a text as a constant of a query. Only words and patterns are passed to it.
-func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
