@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"strings"
 	"sync"
 	"time"
 
@@ -142,25 +143,40 @@ func (r *launcher) useImageRelease(ctx context.Context) error {
 // openDataDirs lets every user write to the brokers' data volumes, so that an image can keep its own
 // user. A new volume belongs to root wherever the image has no directory.
 func (r *launcher) openDataDirs(ctx context.Context) error {
-	if r.Plan.Target.Image == "" {
-		return nil
-	}
-	recipes, err := catalog.ImageRecipes(r.Plan.Target)
+	dirs, err := r.dataDirs()
 	if err != nil {
 		return err
 	}
-	for i, recipe := range recipes {
+	for i, dir := range dirs {
+		if dir == "" {
+			continue
+		}
 		var archive bytes.Buffer
 		w := tar.NewWriter(&archive)
-		header := &tar.Header{Typeflag: tar.TypeDir, Name: path.Base(recipe.Data) + "/", Mode: 0o777, ModTime: time.Now()}
+		header := &tar.Header{Typeflag: tar.TypeDir, Name: path.Base(dir) + "/", Mode: 0o777, ModTime: time.Now()}
 		if err := errors.Join(w.WriteHeader(header), w.Close()); err != nil {
 			return err
 		}
 		broker := scenarios.BrokerName(i + 1)
-		err := r.engine.api.CopyToContainer(ctx, r.objects.name(broker), path.Dir(recipe.Data), &archive, container.CopyToContainerOptions{})
+		err := r.engine.api.CopyToContainer(ctx, r.objects.name(broker), path.Dir(dir), &archive, container.CopyToContainerOptions{})
 		if err != nil {
-			return fmt.Errorf("prepare %s of %s: %w", recipe.Data, broker, err)
+			return fmt.Errorf("prepare %s of %s: %w", dir, broker, err)
 		}
 	}
 	return nil
+}
+
+// dataDirs returns, for each broker, the directory to which Pestle gives a volume, or "".
+func (r *launcher) dataDirs() (dirs []string, err error) {
+	if r.Plan.Target.Image == "" {
+		for _, n := range r.Plan.Target.Running {
+			dirs = append(dirs, strings.TrimSuffix(r.Plan.Compose.Data[n.Service], "/"))
+		}
+		return dirs, nil
+	}
+	recipes, err := catalog.ImageRecipes(r.Plan.Target)
+	for _, recipe := range recipes {
+		dirs = append(dirs, recipe.Data)
+	}
+	return dirs, err
 }

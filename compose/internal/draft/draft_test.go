@@ -8,6 +8,7 @@ import (
 	"encoding/pem"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -17,6 +18,8 @@ import (
 
 // secret is the password of every example that has one.
 const secret = "hunter2"
+
+var projectDir = regexp.MustCompile(`\bDIR\b`)
 
 // example is an entry of testdata/projects.json.
 type example struct {
@@ -45,7 +48,7 @@ func (e example) draft(t *testing.T, dir string) (*Draft, error) {
 	for name, text := range e.Files {
 		check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
-	p, err := stack.Parse(scenarios.Compose{Dir: dir, Files: []string{"compose.yaml"}}, []byte(`{"name": "my_shop", "services": `+strings.ReplaceAll(string(e.Services), "DIR", dir)+"}"))
+	p, err := stack.Parse(scenarios.Compose{Dir: dir, Files: []string{"compose.yaml"}}, []byte(`{"name": "my_shop", "services": `+projectDir.ReplaceAllLiteralString(string(e.Services), dir)+"}"))
 	if err != nil {
 		return nil, err
 	}

@@ -104,7 +104,20 @@ func (d *Draft) composeKeys(services []string) string {
 	key("services", services, "   # their dependencies start too")
 	key("without", d.Without, "   # they would reach beyond the copy")
 	key("allow", d.project.Source.Allow, "")
+	if dirs := d.dataWithoutVolume(); dirs != nil {
+		fmt.Fprintf(&b, "  data: {%s}   # these directories get volumes, which a power loss needs\n", strings.Join(dirs, ", "))
+	}
 	return b.String()
+}
+
+// dataWithoutVolume returns "service: directory" for each broker whose data is on none of its volumes.
+func (d *Draft) dataWithoutVolume() (entries []string) {
+	for _, service := range servicesOf(d.chosen) {
+		if dir := d.chosen.Data[service]; dir != "" && !d.project.Mounts(service, dir) {
+			entries = append(entries, scalar(service)+": "+scalar(dir))
+		}
+	}
+	return entries
 }
 
 func (d *Draft) loadAndFaults() string {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -70,6 +71,10 @@ func readKafka(b *broker) bool {
 	}
 	b.quorum, _ = strconv.Atoi(copies) // 0 if unknown
 	b.tooFew = "offsets.topic.replication.factor exceeds the number of brokers, so no consumer group will work. Lower it."
+	if b.quorum == 1 {
+		b.uncopied = "offsets.topic.replication.factor is 1, so a consumer group stops while the one broker with its offsets is down. Raise it to the number of brokers, or to 3."
+	}
+	b.data = kafkaData(o)
 	if isOn(o.get("unclean.leader.election.enable")) {
 		b.warn("unclean.leader.election.enable lets a stale replica lead, which can lose messages.")
 	}
@@ -79,6 +84,15 @@ func readKafka(b *broker) bool {
 	})
 	b.chooseListener(offered, bound, func(b *broker, name string) { secureKafka(b, o, name) })
 	return true
+}
+
+// kafkaData returns the broker's only data directory, unless that is in a volume of the vendors' images.
+func kafkaData(o options) string {
+	dirs := items(o.get("log.dirs", "log.dir"))
+	if len(dirs) != 1 || !matches(`^(/[\w.-]+)+/?$`, dirs[0]) || matches(`^(/var/lib/kafka/data|/bitnami/kafka|/kafka)(/|$)`, dirs[0]) {
+		return ""
+	}
+	return path.Clean(dirs[0])
 }
 
 // listener is a named address. The name is in lower case.

@@ -94,6 +94,9 @@ func readNATS(b *broker) bool {
 	case isOn(enabled) || strings.HasPrefix(enabled, "enable"):
 	case text == "" && (flags.get("c", "config") != "" && path.Base(file) != "nats-server.conf" || len(b.args) == 0 && b.Repository() != "nats"):
 		b.warn("The configuration file is not among the project's files, so JetStream, the port and the login are guesses.")
+	case cmp.Or(flags.get("cluster", "cluster_listen", "routes"), o.get("cluster")) != "":
+		b.refuse("runs NATS without JetStream, which stores no message; give every server of the cluster --jetstream, a --server_name of its own, " +
+			"the same --cluster_name, and --routes to the other servers, as in --routes=nats://SERVICE:6222")
 	default:
 		b.refuse("runs NATS without JetStream, which stores no message; add --jetstream to its command")
 	}

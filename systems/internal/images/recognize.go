@@ -26,6 +26,8 @@ type Cluster struct {
 	Refusal  string   // why it cannot be tested and what to do, or ""
 	Client   string   // if it can be an application's store, the start of a shell command that logs in to it
 	Listing  []string // if it can be an application's store, the outline of a command that lists the effects; Pestle itself uses Client
+
+	Data map[string]string // by service, a data directory that the settings have moved out of the image's volumes
 }
 
 // Loss is a setting that loses acknowledged data in an outage.
@@ -74,6 +76,9 @@ type broker struct {
 	group   string // if not empty, a value that the brokers of one cluster share
 	quorum  int    // the number of brokers that its settings need
 	tooFew  string // the warning for a smaller cluster
+
+	uncopied string // the warning for a cluster of several brokers, or ""
+	data     string // its entry in Cluster.Data, or ""
 }
 
 func (b *broker) refuse(format string, args ...any) {
@@ -176,12 +181,19 @@ func connected(all []*broker) (members, rest []*broker) {
 
 func join(members []*broker) Cluster {
 	c := members[0].Cluster
+	c.Data = map[string]string{}
 	for _, b := range members {
 		if !form.ValidAddress(b.node.Address) || b.node.HTTP != "" && !form.ValidAddress(b.node.HTTP) {
 			b.refuse("has a listener without a fixed host and port; set the variables that it uses, or write them out")
 		}
 		if len(members) < b.quorum {
 			b.warn(b.tooFew)
+		}
+		if len(members) > 1 && b.uncopied != "" {
+			b.warn(b.uncopied)
+		}
+		if b.data != "" {
+			c.Data[b.Service] = b.data
 		}
 		if b.Auth.ServerName != c.Auth.ServerName || b.Auth.SkipVerify {
 			c.Auth.CA, c.Auth.ServerName, c.Auth.SkipVerify = "", "", true
