@@ -66,6 +66,10 @@ func (r *Runner) Observe(e *history.Event) {
 
 // WarmUp sends inputs until the given function reports true.
 func (r *Runner) WarmUp(warm func() bool) {
+	if r.plan.Compose != nil {
+		r.task = r.traffic.oneByOne(warm)
+		return
+	}
 	rest := do(func() { r.traffic.send(int(r.plan.Phases.WarmUpAcks) - r.inputs.Sent) })
 	works := func() bool { return warm() || r.inputs.Done > 0 }
 	r.task = inOrder(r.traffic.feeding(works), decide(func() task {
