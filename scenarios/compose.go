@@ -65,6 +65,9 @@ const (
 
 	allowPowerLoss = "add power-loss to compose.allow"
 
+	// projectWarmUp gives a project's own services as long as pestle init does.
+	projectWarmUp = "phases: {warm_up: {within: 3m}}"
+
 	// composeRecovery is the longest default of phases.recovery in a project.
 	composeRecovery = 40 * second
 )

@@ -372,6 +372,9 @@ func addLateDefaults(root *form.Node) (err error) {
 	if root.At("faults").Says(hazardsWord) {
 		err = complete(root, "phases: {chaos: "+hazardsChaos+"}")
 	}
+	if hasProject(root) && root.At("application") != nil {
+		err = firstError(err, complete(root, projectWarmUp))
+	}
 	if hasProject(root) {
 		err = firstError(err, complete(root, phases))
 	}

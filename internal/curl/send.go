@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 )
 
 // This file makes requests, and passes on what the answers to earlier ones have said.
@@ -134,6 +135,7 @@ type Preparation struct {
 
 	mu     sync.Mutex
 	shared *Answers // nil until the requests in once have been answered
+	isWarm bool     // they have been answered at some time
 }
 
 // NewPreparation returns the Preparation for some requests. The first one that has {id}, and those
@@ -168,11 +170,35 @@ func (p *Preparation) runOnce(ctx context.Context, fill func(string) string) (An
 	if p.shared != nil {
 		return *p.shared, nil
 	}
+	if !p.isWarm && ctx.Err() == nil {
+		var cancel func()
+		ctx, cancel = outlastDeadline(ctx)
+		defer cancel()
+	}
 	answers, err := p.send(ctx, p.once, fill, Answers{})
 	if err == nil {
 		p.shared = &answers
+		p.isWarm = true
 	}
 	return answers, err
+}
+
+// coldAnswerWithin is the time that a service which may still be starting has for each attempt. It may
+// listen long before it answers, and would then get all the copies of a request at once.
+const coldAnswerWithin = 30 * time.Second
+
+// outlastDeadline returns a context that ends after coldAnswerWithin, or if ctx is cancelled.
+func outlastDeadline(ctx context.Context) (context.Context, func()) {
+	longer, cancel := context.WithTimeout(context.WithoutCancel(ctx), coldAnswerWithin)
+	stop := context.AfterFunc(ctx, func() {
+		if errors.Is(ctx.Err(), context.Canceled) {
+			cancel()
+		}
+	})
+	return longer, func() {
+		stop()
+		cancel()
+	}
 }
 
 // ErrUnanswered marks the error of a request that may succeed later.

@@ -3,6 +3,7 @@ package curl
 import (
 	"cmp"
 	"compress/gzip"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -12,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 // mirror answers with the parts of a request, compressed if that is allowed. The path /STATUS redirects.
@@ -106,4 +109,35 @@ func TestInsecureAppliesToItsHostOnly(t *testing.T) {
 			t.Errorf("an input to %s: got the error %v", host, err)
 		}
 	}
+}
+
+// slowStarter answers each request after 20 s.
+type slowStarter struct{}
+
+func (slowStarter) RoundTrip(r *http.Request) (*http.Response, error) {
+	select {
+	case <-r.Context().Done():
+		return nil, r.Context().Err()
+	case <-time.After(20 * time.Second):
+		return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody, Request: r}, nil
+	}
+}
+
+func TestOnlyTheFirstPreparationOutlastsItsInput(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := NewPreparation([]Request{{Method: http.MethodPost, URL: "http://api/batches"}}, slowStarter{})
+		try := func() error {
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+			defer cancel()
+			_, err := p.Run(ctx, unchanged)
+			return err
+		}
+		if err := try(); err != nil {
+			t.Errorf("the first try: %v", err)
+		}
+		p.Forget()
+		if try() == nil {
+			t.Error("a later try has waited beyond its deadline")
+		}
+	})
 }
