@@ -328,6 +328,7 @@ step_project_faults() {
 	need_programs gcc:gcc
 	CGO_ENABLED=1 go build -o "$pestle-linked" ./cmd/pestle # as go install links it
 	.ci/check-project "$pestle-linked" canaries
+	.ci/check-hardened "$pestle-linked"
 }
 
 step project-example "the Compose guide's example is learned, fails, and passes with the guide's fix"
