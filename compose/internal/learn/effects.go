@@ -75,6 +75,7 @@ func (t *trace) effects() (list []Effect) {
 		}
 		found = append(found, t.callEffects(m)...)
 	}
+	demoteMessageCopies(found)
 	slices.SortStableFunc(found, func(a, b candidate) int {
 		if a.rank != b.rank {
 			return a.rank - b.rank
@@ -85,6 +86,20 @@ func (t *trace) effects() (list []Effect) {
 		list = append(list, c.Effect)
 	}
 	return list
+}
+
+// demoteMessageCopies treats a table of past messages like an outbox, if a changed row shows the result
+// of the work. A crash may lose such a copy although the work is completed.
+func demoteMessageCopies(found []candidate) {
+	isChangedRow := func(c candidate) bool { return c.rank == rankRow && c.Single }
+	if !slices.ContainsFunc(found, isChangedRow) {
+		return
+	}
+	for i := range found {
+		if found[i].copiesMessage {
+			found[i].rank = rankBookkeeping
+		}
+	}
 }
 
 func (m mark) storedEffect(h history) (c candidate, found bool) {

@@ -304,6 +304,23 @@ func TestADocumentsEffectIsListedByAScript(t *testing.T) {
 	}
 }
 
+func TestAStateInAnotherLanguageOutranksTheCopyOfAMessage(t *testing.T) {
+	s := &shop{
+		api:    "INSERT INTO pedidos VALUES ('$1', 'pendiente')",
+		worker: []string{"UPDATE pedidos SET estado = 'enviado' WHERE ref = '$1'", `INSERT INTO eventos VALUES ('{"ref": "$1"}')`},
+	}
+	path, err := s.follow(t, "CREATE TABLE pedidos (ref text, estado text); CREATE TABLE eventos (payload text)", withID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := "a change of estado to enviado in a row of pedidos in api"; path.Effect.What != want {
+		t.Errorf("got %q, want %q", path.Effect.What, want)
+	}
+	if len(path.Further) > 0 {
+		t.Errorf("%s is checked too", path.Further[0].What)
+	}
+}
+
 func TestFollowTriesTheFormsOfAnID(t *testing.T) {
 	s := &shop{api: order, worker: []string{setOrder("paid = 1")}, accepts: func(body string) bool { return len(body) == 36 }}
 	if path, err := s.follow(t, schema, withID); err != nil || path.IDForm != "uuid" {

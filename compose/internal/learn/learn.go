@@ -104,11 +104,12 @@ type Effect struct {
 	Calls   string
 	Topic   target.Names
 
-	rank    int    // lower for an effect that says more about the work
-	failed  bool   // it only shows that a job library has given the work up
-	expires bool   // it is a key with a time to live
-	peer    string // the store or the outside host that has it
-	label   string // the name of its table, or the fixed start of its key
+	rank          int    // lower for an effect that says more about the work
+	failed        bool   // it only shows that a job library has given the work up
+	expires       bool   // it is a key with a time to live
+	copiesMessage bool   // it is a new row with the text of a message
+	peer          string // the store or the outside host that has it
+	label         string // the name of its table, or the fixed start of its key
 }
 
 // The ranks of effects.

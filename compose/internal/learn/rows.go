@@ -20,10 +20,11 @@ func (h history) held() []record { return h[0] }
 func (h history) last() []record { return h[len(h)-1] }
 
 var (
-	stateColumn = regexp.MustCompile(`(?i)status|state|stage|phase`)
-	timeColumn  = regexp.MustCompile(`(?i)updated|modified|start|lock|claim|lease|heartbeat|attempt|pick|reserv|visible`)
-	word        = regexp.MustCompile(`^[\w. -]{1,40}$`)
-	bookkeeping = regexp.MustCompile(`(?i)outbox|inbox|queue|idempoten|dedup|processed_|(^|[\W_])(logs?|audit|celery|django_q|procrastinate|pgboss|oban|river|solid|good_jobs?|graphile|bull|rq|sidekiq|asynq|arq|dramatiq|unacked|kombu)($|[\W_])`)
+	stateColumn   = regexp.MustCompile(`(?i)status|state|stage|phase`)
+	timeColumn    = regexp.MustCompile(`(?i)updated|modified|start|lock|claim|lease|heartbeat|attempt|pick|reserv|visible`)
+	messageColumn = regexp.MustCompile(`(?i)payload|message|envelope`)
+	word          = regexp.MustCompile(`^[\w. -]{1,40}$`)
+	bookkeeping   = regexp.MustCompile(`(?i)outbox|inbox|queue|idempoten|dedup|processed_|(^|[\W_])(logs?|audit|celery|django_q|procrastinate|pgboss|oban|river|solid|good_jobs?|graphile|bull|rq|sidekiq|asynq|arq|dramatiq|unacked|kombu)($|[\W_])`)
 )
 
 // markedColumn returns the column that best shows a mark in a row, or "".
@@ -76,6 +77,7 @@ func (m mark) rowEffect(h history) (e Effect, found bool) {
 	e.Service = s.Service
 	e.Command = s.listing(row, column, conditions)
 	e.rank = rankRow
+	e.copiesMessage = !e.Single && messageColumn.MatchString(column) && strings.HasPrefix(row.fields[column], "{")
 	if bookkeeping.MatchString(row.table) {
 		e.rank = rankBookkeeping
 	}
@@ -162,7 +164,7 @@ func kindColumn(row record, others []record) string {
 // The conditions are nil if nothing has changed, or if the work is still in progress.
 func changeOf(h history) (change string, conditions []string) {
 	before, after := h.held()[0], h.last()[0]
-	var column, flag, filled string
+	var column, flag, reworded, filled string
 	for _, name := range slices.Sorted(maps.Keys(after.fields)) {
 		value := after.fields[name]
 		old, had := before.fields[name]
@@ -176,9 +178,14 @@ func changeOf(h history) (change string, conditions []string) {
 			column = cmp.Or(column, name)
 		case old == "false" || old == "0" || old == "":
 			flag = cmp.Or(flag, name)
+		case kindValue.MatchString(old) && kindValue.MatchString(value):
+			reworded = cmp.Or(reworded, name)
 		}
 	}
 	s := after.store
+	if column == "" && flag == "" && filled == "" { // a state whose column has an unusual name, or one in another language
+		column = reworded
+	}
 	switch {
 	case column != "":
 		return column + " to " + after.fields[column], []string{isFinished(h, column)}
