@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"pestle/history/stream"
 	"pestle/internal/curl"
 	"pestle/scenarios"
 	"pestle/workload"
@@ -53,9 +54,14 @@ func (c *caller) count(id workload.ID, change int) int {
 // send makes one try. Its result is the id that the service has returned, if the plan asks for one.
 func (c *caller) send(ctx context.Context, e workload.Effect) ([]string, error) {
 	s := e.Sends[0]
+	halfway := (stream.Now() + e.Deadline) / 2
 	earlier, err := c.prepare(ctx, s.ID)
 	if err != nil {
 		return nil, answer{refused, err.Error()}.err()
+	}
+	// The request would run beside that of the next try, which needs no further preparation.
+	if len(c.Before) > 0 && e.Deadline != 0 && stream.Now() > halfway {
+		return nil, answer{refused, "the requests before the input have taken most of this try's time"}.err()
 	}
 	c.count(s.ID, 1)
 	a, body := c.try(ctx, s, earlier)

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -178,5 +179,25 @@ func TestAnExpiredLoginIsRenewedAndTheReturnedIDIsReported(t *testing.T) {
 		if got := fmt.Sprint(ids, " ", err); got != step.want {
 			t.Errorf("got %q, want %q", got, step.want)
 		}
+	}
+}
+
+func TestATryThatIsLateAfterItsPreparationSendsNothing(t *testing.T) {
+	var inputs atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/orders" {
+			inputs.Add(1)
+		}
+	}))
+	defer server.Close()
+	before := []curl.Request{{Method: http.MethodPost, URL: server.URL + "/login"}}
+	c := newCaller(scenarios.SendHTTP{Method: http.MethodPost, Before: []string{"login"}}, workload.Input{Keys: 1}, []Request{{URL: server.URL + "/orders"}}, before)
+	for _, within := range []time.Duration{-time.Second, time.Hour} {
+		if _, err := c.send(t.Context(), try(1, "order", within)); (err == nil) != (within > 0) {
+			t.Errorf("a try with %v left: %v", within, err)
+		}
+	}
+	if got := inputs.Load(); got != 1 {
+		t.Errorf("the input has arrived %d times", got)
 	}
 }
