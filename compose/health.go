@@ -139,7 +139,7 @@ func (s *service) awaitedPorts() []string {
 	if s.Serves != "" {
 		return []string{s.Serves}
 	}
-	return s.Ports
+	return slices.Compact(slices.Sorted(slices.Values(s.Ports)))
 }
 
 // checkPorts returns an error if a service has opened none of its awaited ports, unless it has been

@@ -15,7 +15,7 @@ services:
     cap_add: [SETUID, SETGID]
     command: [confined, c0, "999", redis-server, --protected-mode, "no", --dir, /data, --save, "86400 1"]
     ports: ["16379:6379"]
-    healthcheck: {test: [CMD, sh, -c, 'test "$$MARKER" && redis-cli ping'], interval: 1s}
+    healthcheck: {test: [CMD, sh, -c, 'test "$$LD_PRELOAD" && redis-cli ping'], interval: 1s}
 
   # It starts as its own user, and reaches the queue through the engine's machine.
   worker:
