@@ -29,7 +29,7 @@ func (a *App) readiness(p scenarios.Process, first bool) (check wait.Check, with
 	s := a.scope(p)
 	if s.service.Ready == nil {
 		check = a.Runtime.Health(p.Name)
-		within = healthyWithin
+		within = a.healthyWithin()
 	} else {
 		check = a.scenarioCheck(s, p.Name, first)
 		within = time.Duration(s.service.Ready.Within)
@@ -38,6 +38,19 @@ func (a *App) readiness(p scenarios.Process, first bool) (check wait.Check, with
 		within = wait.Forever
 	}
 	return check, within
+}
+
+// healthyWithin returns the time for an instance's first health check to pass. Services that start
+// together share the processors, so each may take as long as all would in turn.
+func (a *App) healthyWithin() time.Duration {
+	const longest = 280 * time.Second // a run without progress ends after five minutes
+	services := 0
+	for _, s := range a.spec.Processes {
+		if !s.Store {
+			services++
+		}
+	}
+	return min(healthyWithin*time.Duration(max(services, 1)), longest)
 }
 
 // holdForLog makes time pass normally if an instance is ready by a line that comes through a
