@@ -163,6 +163,8 @@ func (b *replicaBacklog) evidence() (replicas int64, why string) {
 		return 0, "the run ended during the read"
 	case b.read == 0:
 		return 0, "the system listed no replica"
+	case len(b.nodes) == 1:
+		return 0, "the topic had a replica only on " + b.nodes[0]
 	case idle >= 0:
 		return 0, "the replicas on " + b.nodes[idle] + " had to store no unfinished message"
 	}

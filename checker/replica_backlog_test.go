@@ -44,6 +44,7 @@ func TestEachCurrentReplicaMustHaveTheBacklog(t *testing.T) {
 		"the other was damaged":        {lines: secondLacks + strings.ReplaceAll(killOne, "kill", "file-damage") + finishedAfter, codes: CauseMissingOnReplica, tested: true},
 		"it may have expired":          {lines: "1 h retention defer=20000;" + secondLacks + finishedAfter, why: "broker-2 had to store no"},
 		"the replicas are unknown":     {lines: replicasAsked + "25300 h replicas-done text=leaderless;" + finishedAfter, why: "leaderless"},
+		"there is only one replica":    {lines: replicasAsked + firstHas + "25101 h replica-read broker-1; 25300 h replicas-done;" + finishedAfter, why: "only on broker-1"},
 		"there is no read":             {lines: finishedAfter},
 	} {
 		v := hazardVerdict(t, hazardConfig(2), c.lines)

@@ -47,6 +47,7 @@ func kafka() Kind {
 			{
 				Name: "group_protocol", About: "how the consumers of a channel share its messages: as a classic group, as a group with the consumer protocol of KIP-848 (Kafka 4.0 or later), or as a share group (4.2 or later), to which positions and read_from do not apply",
 				Choices: []string{"classic", "consumer", "share"}, Since: map[string]string{"consumer": "4.0", "share": "4.2"}, Unlisted: true,
+				Cannot: map[string]Reasons{"share": {ReplicaRead: "a share group gives up on a message that its consumers hold for as long as the read can take"}},
 			},
 			{Name: "compression", About: "the codec with which producers compress their batches", Choices: []string{"none", "gzip", "snappy", "lz4", "zstd"}, Unlisted: true},
 			{Name: "read_from", About: "which replica serves a consumer: the leader, or a follower that the leader selects by its rack", Choices: []string{"leader", "follower"}, AtStart: true, Unlisted: true},

@@ -43,6 +43,7 @@ func TestAWriteThatMayKeepAMalformedInputIsNoted(t *testing.T) {
 		"< queue JOB broken; > queue ACK; > db INSERT order-1":              false,
 		"< queue JOB broken; > db INSERT broken":                            true,
 		"< queue JOB broken; > /inbox ^":                                    true,
+		"< queue JOB broken; > queue PRODUCE \x1f\x8b\x08":                  true,
 		"< queue JOB broken; > tlsdb INSERT something":                      true,
 		"< queue JOB broken; > db " + strings.Repeat("long ", keptData/5+1): true,
 	} {

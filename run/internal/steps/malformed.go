@@ -60,11 +60,20 @@ func (w *Watcher) noteCopy(c *call) appnote.Note {
 		return nil
 	}
 	isCut := c.Size > len(c.Data) && !c.control
-	r.copied = isCut || r.isMarked(c.Data) || r.isMarked(decodeBase64(c.Data))
+	r.copied = isCut || r.mayHaveMark(c.Data) || r.mayHaveMark(decodeBase64(c.Data))
 	if !r.copied {
 		return nil
 	}
 	return appnote.Copied{Instance: c.life.instance}
+}
+
+// compressionMagics holds the bytes with which gzip, zlib, zstd, LZ4 and Kafka's Snappy begin.
+var compressionMagics = []string{"\x1f\x8b\x08", "\x78\x9c", "\x28\xb5\x2f\xfd", "\x04\x22\x4d\x18", "\x82SNAPPY"}
+
+// mayHaveMark reports whether data has a mark, or a compressed part that could hide one.
+func (r *readCounter) mayHaveMark(data []byte) bool {
+	isIn := func(magic string) bool { return bytes.Contains(data, []byte(magic)) }
+	return r.isMarked(data) || slices.ContainsFunc(compressionMagics, isIn)
 }
 
 func (r *readCounter) isMarked(data []byte) bool {
