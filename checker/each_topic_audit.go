@@ -14,16 +14,10 @@ import (
 
 // topicAudit is what the harness found in a side topic after the faults.
 type topicAudit struct {
-	held    map[heldMessage]bool
-	readers [laneCount][]string // The brokers whose replica of each lane was read.
-	lost    map[*topicMessage]bool
-	unread  string // Why some replica was not read, or "".
-	drained int    // Number of the lanes that were drained.
-}
-
-type heldMessage struct {
-	broker  string
-	message *topicMessage
+	readers  [laneCount][]string // The brokers whose replica of each lane was read.
+	compared bool                // Every replica was read, or could not be.
+	unread   string              // Why some replica was not read, or "".
+	drained  int                 // Number of the lanes that were drained.
 }
 
 func (t *judgedTopic) isFullyChecked() bool { return t.whyUnchecked() == "" }
@@ -33,7 +27,7 @@ func (t *judgedTopic) whyUnchecked() string {
 	switch {
 	case t.unread != "":
 		return t.unread
-	case t.lost == nil:
+	case !t.compared:
 		return "its replicas were not read"
 	case t.drained < len(sidetopic.ConsumedLanes()):
 		return "it was not drained"
@@ -79,17 +73,14 @@ func (t *judgedTopic) recordHeld(e *history.Event) error {
 	if m == nil {
 		return err
 	}
-	if t.held == nil {
-		t.held = map[heldMessage]bool{}
-	}
-	t.held[heldMessage{strings.Clone(e.Target), m}] = true
+	m.holders = append(m.holders, strings.Clone(e.Target))
 	return nil
 }
 
 // checkReplicas checks every message against the replicas that were read. A replica may have more
 // than it needs, so a removal has failed only if all of them have the message.
 func (t *judgedTopic) checkReplicas() {
-	t.lost = map[*topicMessage]bool{}
+	t.compared = true
 	var lost, partial []*topicMessage
 	for _, m := range t.life.messages {
 		readers, lacking := t.readers[m.lane], t.lacking(m)
@@ -102,9 +93,9 @@ func (t *judgedTopic) checkReplicas() {
 		case len(lacking) == 0:
 			t.of.checked++
 		case t.of.excuse(t.lossExcuse(m) | t.damageToAll(lacking).when(len(lacking) < len(readers))):
-			t.lost[m] = true
+			m.isAbsent = true
 		case len(lacking) == len(readers) && t.unread == "":
-			t.lost[m] = true
+			m.isAbsent = true
 			lost = append(lost, m)
 		default:
 			partial = append(partial, m)
@@ -137,7 +128,7 @@ func (t *judgedTopic) trimUndone(m *topicMessage) excuseCause {
 
 // lacking returns the brokers whose replica was read, and did not have the message.
 func (t *judgedTopic) lacking(m *topicMessage) []string {
-	holds := func(broker string) bool { return t.held[heldMessage{broker, m}] }
+	holds := func(broker string) bool { return slices.Contains(m.holders, broker) }
 	return slices.DeleteFunc(slices.Clone(t.readers[m.lane]), holds)
 }
 
@@ -167,7 +158,7 @@ func (t *judgedTopic) checkDrained(e *history.Event) error {
 	lane := &t.life.lanes[number]
 	var missing []*topicMessage
 	for _, m := range t.life.messages {
-		if m.lane != number || !t.mustStore(m) || t.lost[m] {
+		if m.lane != number || !t.mustStore(m) || m.isAbsent {
 			continue
 		}
 		// A finish that arrives after the consumer went back, or was created anew, skips the message.

@@ -68,6 +68,9 @@ type topicMessage struct {
 
 	sentAt, finishingAt, finishedAt int64
 	mayBeRemoved, removed           bool // By a request that named the message.
+
+	holders  []string // The brokers whose replica had it after the faults.
+	isAbsent bool     // The replicas lacked it, and that has been judged.
 }
 
 func newJudgedTopic(of *eachTopic, e *history.Event) *judgedTopic {
@@ -149,10 +152,12 @@ func (t *judgedTopic) recordProgress(e *history.Event) error {
 	return nil
 }
 
-func (t *judgedTopic) recordAck(m *topicMessage, e *history.Event) (err error) {
-	if m.position, err = positionOf(e); err != nil {
+func (t *judgedTopic) recordAck(m *topicMessage, e *history.Event) error {
+	position, err := positionOf(e)
+	if err != nil {
 		return err
 	}
+	m.position = position
 	t.of.acked++
 	m.life.highest = max(m.life.highest, m.position)
 	lane := &m.life.lanes[m.lane]

@@ -20,8 +20,8 @@ type replicaBacklog struct {
 	askedAt int64
 	moving  *excuse // Open while the read may move leaders.
 
-	found   map[messageID]bool // The messages of the replica whose notes are in progress.
-	anyHas  map[messageID]bool
+	found   map[string]bool // The messages of the replica whose notes are in progress.
+	anyHas  map[string]bool
 	lacks   []lack
 	excused findings
 
@@ -46,7 +46,7 @@ func (b *replicaBacklog) note(r *run, e *history.Event) error {
 			return errors.New("the replicas are read only once")
 		}
 		b.topic, b.askedAt = r.topicNamed(e.Topic), e.T
-		b.found, b.anyHas = map[messageID]bool{}, map[messageID]bool{}
+		b.found, b.anyHas = map[string]bool{}, map[string]bool{}
 		if e.Text == history.MovesLeaders {
 			b.moving = r.onBrokers.of(anyBroker).open(disruptiveCall, e.T)
 		}
@@ -57,10 +57,8 @@ func (b *replicaBacklog) note(r *run, e *history.Event) error {
 	}
 	switch e.What {
 	case history.NoteReplicaHas:
-		if by, counter := r.sender(e.ID); by != nil {
-			id := messageID{by, counter}
-			b.found[id], b.anyHas[id] = true, true
-		}
+		id := strings.Clone(e.ID)
+		b.found[id], b.anyHas[id] = true, true
 	case history.NoteReplicaRead:
 		b.checkReplica(r, e)
 		clear(b.found)
@@ -87,7 +85,7 @@ func (b *replicaBacklog) checkReplica(r *run, e *history.Event) {
 			continue
 		}
 		switch {
-		case b.found[m.messageID]:
+		case b.found[m.String()]:
 			b.owing = withName(b.owing, broker)
 		case r.mayHaveExpired(m.topic, m.firstAttempt(), e.T):
 			b.excused.excuse(retentionLimit)
@@ -141,7 +139,7 @@ func (b *replicaBacklog) addViolations(r *run, found *findings) {
 		return
 	}
 	for _, l := range b.lacks {
-		if !b.anyHas[l.messageID] && (l.isWaiting || l.topic.read) {
+		if !b.anyHas[l.String()] && (l.isWaiting || l.topic.read) {
 			continue
 		}
 		found.add(Violation{ID: l.String(), Channel: l.channel, T: l.at, Code: CauseMissingOnReplica, Detail: fmt.Sprintf(

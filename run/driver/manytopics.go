@@ -28,7 +28,7 @@ type manyTopics struct {
 	group   *topics.Group   // nil if the plan has none
 	wanted  context.Context // done when the run is over or interrupted
 	audited <-chan struct{} // nil before the audit has begun
-	cuedFor int64           // the latest future moment that the topics were told
+	cuedFor time.Duration   // on the plan's clock, the latest future moment that the topics were told
 }
 
 // prepareManyTopics sets up the side topics of workload.topics, if the plan has any. The end of ctx
@@ -80,12 +80,14 @@ func (l *runner) cueManyTopics() {
 	if l.many.group == nil {
 		return
 	}
-	l.many.group.Advance(time.Duration(l.machine.PlanTime()))
+	planTime := time.Duration(l.machine.PlanTime())
+	l.many.group.Advance(planTime)
 	at, planned := l.machine.NextBrokerChange()
 	ahead := time.Duration(at - stream.Now())
-	isNew := at > l.many.cuedFor+int64(cueLead)/2 // the plan's clock can stop, which moves a fault a little at a time
+	// While the run waits for a broker, the plan's clock stops, and its next fault stays just ahead.
+	isNew := planTime+ahead > l.many.cuedFor+cueLead/2
 	if planned && isNew && ahead > 0 && ahead <= cueLead {
-		l.many.cuedFor = at
+		l.many.cuedFor = planTime + ahead
 		l.many.group.Cue(ahead)
 	}
 }

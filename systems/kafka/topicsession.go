@@ -93,10 +93,12 @@ type laneReader struct {
 // readerOf returns a lane's consumer. Without a committed offset that is still in the log, it starts
 // at the oldest message, as with auto.offset.reset=earliest.
 func (t topicSession) readerOf(ctx context.Context, lane string) (r laneReader, err error) {
-	if r.sidePartition, err = t.partitionOf(ctx, lane); err != nil {
+	r.sidePartition, err = t.partitionOf(ctx, lane)
+	if err != nil {
 		return r, err
 	}
-	if r.group, err = t.groupOf(ctx, lane); err != nil {
+	r.group, err = t.groupOf(ctx, lane)
+	if err != nil {
 		return r, err
 	}
 	committed, err := r.group.committed(ctx)

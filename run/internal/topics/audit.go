@@ -24,7 +24,7 @@ const (
 )
 
 // audit shows that the topic works, reads its replicas, and drains it. The topic takes a place in
-// turns while it waits for the replicas and reads them.
+// turns while it reads.
 func (t *topic) audit(ctx context.Context, turns chan struct{}) {
 	if !t.insist(ctx, "completing an operation", "", t.completeOperation) {
 		return
@@ -35,8 +35,8 @@ func (t *topic) audit(ctx context.Context, turns chan struct{}) {
 	if !t.insist(ctx, "a publish", "", probe) {
 		return
 	}
-	turns <- struct{}{}
 	t.awaitCatchUp(ctx)
+	turns <- struct{}{}
 	t.readReplicas(ctx)
 	<-turns
 	for _, lane := range sidetopic.ConsumedLanes() {

@@ -19,6 +19,9 @@ const (
 
 	shortestPause, longestPause = time.Second, 7 * time.Second // between two steps without a cue
 
+	// betweenOperations keeps a burst of faults from causing more operations than a cluster can apply.
+	betweenOperations = 2 * time.Second
+
 	// The chances, in permille, that a topic follows a cue, and that a step is an operation.
 	followsCue, operatesOnCue, operatesOtherwise = 300, 700, 150
 )
@@ -29,6 +32,7 @@ func (t *topic) run(ctx context.Context, chaos time.Duration) {
 	if t.completeOperation(ctx) != nil { // its creation
 		return
 	}
+	var operatedAt time.Time
 	lifetime := t.between(chaos/3, chaos*3/2)
 	for time.Duration(t.planTime.Load()) < lifetime && t.sent < mostMessages {
 		operates, ok := t.awaitStep(ctx)
@@ -36,8 +40,9 @@ func (t *topic) run(ctx context.Context, chaos time.Duration) {
 		case !ok:
 			return
 		case t.isResting():
-		case operates && len(t.plan.Operations) > 0:
+		case operates && len(t.plan.Operations) > 0 && time.Since(operatedAt) >= betweenOperations:
 			t.operate(ctx)
+			operatedAt = time.Now()
 		default:
 			t.passTraffic(ctx)
 		}
