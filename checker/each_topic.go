@@ -31,7 +31,7 @@ func declareEachTopic() declaration {
 			Slug: EachTopic, Class: Safety,
 			Statement:  "each side topic of workload.topics keeps its acked messages on every replica, delivers them until they are finished and not after a confirmed finish, carries out removals, and works after the faults",
 			Needs:      "the plan must have workload.topics, a fault must take effect, and most topics must be read on all their replicas and drained",
-			Exemptions: "a request, a limit or the topic's retention may remove a message; an unanswered request may be executed until the brokers have had no fault for 30 s; a topic with fewer than three replicas may lose what that many brokers lost; damage to a broker's files excuses only that broker's replica; a system that documents it may undo a trim or a finish in a crash soon afterwards; a broker that is cut off or paused may deliver a finished message",
+			Exemptions: "a request, a limit or the topic's retention may remove a message; an unanswered request may be executed until the brokers have had no fault for 30 s; a topic with fewer than three replicas may lose what that many brokers lost; a topic need not work or catch up while a broker has not come back; damage to a broker's files excuses only that broker's replica; a system that documents it may undo a trim or a finish in a crash soon afterwards; a broker that is cut off or paused may deliver a finished message",
 			Headline:   "A side topic did not keep its promises",
 		},
 		causes: []Cause{
@@ -69,11 +69,12 @@ type eachTopic struct {
 	topics []*judgedTopic // In the order of their declaration.
 
 	lostPower, replaced map[string]int64 // When each broker last lost power, and when it was lost for good.
+	absent              []string         // The brokers that have not come back, which comes-back judges.
 	operations          []int64          // When each operation was accepted.
 	acked, checked      int64
 }
 
-// observe handles the notes about side topics, and the events in which a broker can lose its copies.
+// observe handles the notes about side topics, and the events in which a broker can lose its copies or stay away.
 func (p *eachTopic) observe(e *history.Event) error {
 	switch {
 	case e.Ev == history.Note && e.What == sidetopic.NoteDeclared:
@@ -83,6 +84,10 @@ func (p *eachTopic) observe(e *history.Event) error {
 		p.lostPower[strings.Clone(e.Target)] = e.T
 	case e.Ev == history.Fault && e.What == string(faults.Replace):
 		p.replaced[strings.Clone(e.Target)] = e.T
+	case e.Ev == history.Note && e.What == history.NoteAbsent:
+		p.absent = withName(p.absent, strings.Clone(e.Target))
+	case e.Ev == history.Note && (e.What == history.NoteReady || e.What == history.NoteRemoved):
+		p.absent = slices.DeleteFunc(p.absent, func(broker string) bool { return broker == e.Target })
 	case e.Ev == history.Note && sidetopic.IsNote(e.What):
 		t := p.byName[e.Topic]
 		if t == nil {

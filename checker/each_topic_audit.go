@@ -200,10 +200,11 @@ func (t *judgedTopic) checkWait(e *history.Event, code, format string) {
 	}
 }
 
-// judgeWait reports a violation, unless a fault or a slow machine took up the time that the harness waited.
+// judgeWait reports a violation, unless a fault, an absent broker or a slow machine took up the time that
+// the harness waited.
 func (t *judgedTopic) judgeWait(e *history.Event, v Violation) {
 	r, since := t.of.run, e.T-min(e.Defer, e.T)
-	if t.of.excuse(r.onBrokers.any.since(e.T-e.Defer/2, gone|processStalled|networkFault|badDisk)) {
+	if t.of.excuse(connectionLost.when(len(t.of.absent) > 0) | r.onBrokers.any.since(e.T-e.Defer/2, gone|processStalled|networkFault|badDisk)) {
 		return
 	}
 	t.reported = append(t.reported, v.Code)

@@ -49,8 +49,15 @@ func (p *eachTopic) groupsOf(failed []*judgedTopic) (groups []topicGroup) {
 	passed := slices.DeleteFunc(slices.Clone(p.topics), func(t *judgedTopic) bool { return slices.Contains(failed, t) })
 	for left := slices.Clone(failed); len(left) > 0; {
 		best := groupWith(left[0].traits, left, passed)
+		var candidates [][]string
+		for _, trait := range left[0].traits {
+			candidates = append(candidates, []string{trait})
+		}
 		for _, other := range left[1:] {
-			g := groupWith(sharedTraits(left[0], other), left, passed)
+			candidates = append(candidates, sharedTraits(left[0], other))
+		}
+		for _, traits := range candidates {
+			g := groupWith(traits, left, passed)
 			if g.strength() > best.strength() {
 				best = g
 			}

@@ -18,6 +18,7 @@ import (
 //	<s> done|absent|refused|unknown <request> [<message or replicas>]
 //	<s> read <messages of broker-1> <of broker-2> ...   (digits, or - for none)
 //	<s> drained|stuck
+//	<s> absent-broker|ready-broker <broker>
 //	<s> <fault> <broker> <seconds>
 func topicEvents(t *testing.T, s script) (list []history.Event) {
 	t.Helper()
@@ -68,6 +69,8 @@ func topicLine(words []string, ref int) (list []history.Event) {
 			list = append(list, history.Event{What: sidetopic.NoteRead, Target: broker})
 		}
 		return append(list, history.Event{What: sidetopic.NoteCompared})
+	case history.NoteAbsent + "-broker", history.NoteReady + "-broker":
+		return []history.Event{{What: strings.TrimSuffix(verb, "-broker"), Target: arg}}
 	case "drained":
 		return []history.Event{{What: sidetopic.NoteDrained}}
 	case "stuck":
@@ -121,6 +124,7 @@ func TestEachTopicExcusesOnlyWhatItsRulesExplain(t *testing.T) {
 		{"a lazy trim needs two crashes", "1 declared 3 lazy-trim; 2 acked 1; 2 acked 2; 3 done trim 2; 5 kill broker-1 1; 9 kill X 1; 20 read 12 12 12", "broker-2", "broker-1", causeTopicRevives},
 		{"a late finish removes only from a queue", "1 declared 3 X; 2 acked 1; 3 unanswered 1; 4 done delete-topic; 5 acked 2; 9 read - - -", "removes-finished", "cumulative", causeTopicLoses},
 		{"a late removal ends", "1 declared 3; 2 acked 1; 3 unknown trim 1; 4 done delete-topic; X acked 2; 99 read - - -", "20", "40", causeTopicLoses},
+		{"an absent broker is judged elsewhere", "1 declared 3; 5 absent-broker broker-1; 9 ready-broker X; 100 stuck; 110 drained", "broker-2", "broker-1", causeTopicStuck},
 		{"a fault takes the time of a wait", "1 declared 3; X kill broker-1 1; 100 stuck; 110 drained", "90", "10", causeTopicStuck},
 	} {
 		if p := topicResult(t, strings.ReplaceAll(c.script, "X", c.allowed)); p.Total != 0 {
