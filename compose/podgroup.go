@@ -114,7 +114,7 @@ func (g *podGroup) LastWords(process string) (words string, crash bool) {
 	if p := g.byName[process]; p != nil {
 		start = p.process.logStart.Load()
 	}
-	return logtail.Since(g.objects.logPath(process), start)
+	return logtail.SinceOrBefore(g.objects.logPath(process), start)
 }
 
 // Signal sends a signal to a process.

@@ -31,7 +31,7 @@ const (
 
 func topicKeys() []form.Key {
 	return []form.Key{
-		{Path: topicsKey, Shape: form.Number, Lo: 0, Hi: maxTopics, About: "The number of side topics that share the faults, for NATS and Kafka. Each draws its own settings and up to two kinds of operation. The property each-topic judges each one by itself."},
+		{Path: topicsKey, Shape: form.Number, Lo: 0, Hi: maxTopics, About: "The number of side topics that share the faults, for NATS and Kafka. Each draws its own settings and up to two kinds of operation. The property each-topic checks each one by itself."},
 		{Path: topicsWithKey, Shape: form.Text, Hi: maxTopicsWithText, About: "Conditions that every side topic meets, separated by commas. A condition is SETTING=VALUE or operation=NAME. It may have != in place of =, several values between vertical bars, and alternatives joined by \"or\". An example is \"retention=interest, replicas!=1 or operation=scale\". The conditions add up over the entries of avoidable."},
 	}
 }

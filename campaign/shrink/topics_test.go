@@ -1,6 +1,7 @@
 package shrink
 
 import (
+	"context"
 	"slices"
 	"testing"
 
@@ -41,10 +42,11 @@ func TestSideTopicsAreNarrowed(t *testing.T) {
 		"it takes several":              {failsWith(2), len(scaled(plan)), 0},
 		"the failure is the workload's": {func(scenarios.Plan, uint64) checker.Verdict { return failing(wanted) }, 0, 0},
 	} {
-		f := &fake{verdict: c.verdict}
-		r, err := searched(t, f, func(o *Options) {
-			realOptions(f, 0)(o)
-			o.Plan, o.World = plan, ""
+		r, err := searched(t, &fake{}, func(o *Options) {
+			o.Plan, o.World, o.Coarse = plan, "", true
+			o.Oracle = func(_ context.Context, p scenarios.Plan, noise uint64) (Trial, error) {
+				return Trial{Verdict: c.verdict(p, noise)}, nil
+			}
 		})
 		if err != nil {
 			t.Fatal(err)

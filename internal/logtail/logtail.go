@@ -77,10 +77,22 @@ func Since(log string, offset int64) (words string, crash bool) {
 	case words != "":
 		return words, false
 	case offset > 0:
-		earlier, _ := Since(log, 0)
-		return "(nothing since its latest start); before that: " + earlier, false
+		return silentStart, false
 	}
 	return "(the log is empty)", false
+}
+
+const silentStart = "(nothing since its latest start)"
+
+// SinceOrBefore is like Since, but adds the end of the earlier starts if the latest has written nothing.
+// A container in a crash loop has often just been started again.
+func SinceOrBefore(log string, offset int64) (words string, crash bool) {
+	words, crash = Since(log, offset)
+	if words != silentStart {
+		return words, crash
+	}
+	earlier, _ := Since(log, 0)
+	return words + "; before that: " + earlier, false
 }
 
 // underlines reports whether a line only marks a part of the line above it, as in Python's tracebacks.

@@ -17,7 +17,7 @@ func logWith(t *testing.T, text string) string {
 
 func TestASilentStartShowsTheEndOfThePreviousOne(t *testing.T) {
 	const earlier = "panic: no such module\n"
-	words, crash := Since(logWith(t, earlier), int64(len(earlier)))
+	words, crash := SinceOrBefore(logWith(t, earlier), int64(len(earlier)))
 	if want := "(nothing since its latest start); before that: panic: no such module"; words != want {
 		t.Errorf("got %q, want %q", words, want)
 	}
