@@ -60,14 +60,14 @@ func matchKnownBugs(dir string, run reports.Run, plan scenarios.Plan, verdict ch
 	return matches
 }
 
-// traitsOf returns the settings and operations of a side topic, or nil if the plan has no such topic.
-func traitsOf(plan scenarios.Plan, topic string) []string {
+// traitsOf returns the settings and operations of a side topic, or "" if the plan has no such topic.
+func traitsOf(plan scenarios.Plan, topic string) string {
 	for _, t := range plan.Workload.Topics {
 		if t.Name == topic {
-			return t.Traits()
+			return strings.Join(t.Traits(), " ")
 		}
 	}
-	return nil
+	return ""
 }
 
 // historyTimes holds times on the history's clock.

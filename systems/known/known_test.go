@@ -141,7 +141,7 @@ func TestABugOfASideTopicNeedsItsTraitsAndItsTime(t *testing.T) {
 		run := Run{Target: target.Target{Kind: "nats"}, Faults: []Fault{stop}, Logs: map[string]string{"broker-1": "All consumers not online"}}
 		v := Violation{
 			Property: checker.EachTopic, Code: "topic-replica-lacks-message",
-			Traits: strings.Fields(c.traits), ConsumerMade: c.consumerMade, Acked: 3 * minute,
+			Traits: c.traits, ConsumerMade: c.consumerMade, Acked: 3 * minute,
 		}
 		if bug, _ := run.Match([]Violation{v}); bug.ID != c.want {
 			t.Errorf("%+v: matches %q", c, bug.ID)

@@ -32,9 +32,9 @@ type Fault struct {
 type Violation struct {
 	Property, Code, Detail string
 	At                     int64
-	Acked                  int64    // when its message was acknowledged; 0 if there is no such time
-	ConsumerMade           int64    // in a side topic, when a consumer was last created before that ack
-	Traits                 []string // the settings and operations of its side topic, if it has one
+	Acked                  int64  // when its message was acknowledged; 0 if there is no such time
+	ConsumerMade           int64  // in a side topic, when a consumer was last created before that ack
+	Traits                 string // the settings and operations of its side topic, if it has one, with spaces between them
 }
 
 // signature is one way in which a bug shows.
@@ -120,7 +120,7 @@ func (s sighting) loggedBy(text string) (brokers int) {
 
 // inTopicWith reports whether the violation is in a side topic that has all the traits.
 func (s sighting) inTopicWith(traits ...string) bool {
-	return !slices.ContainsFunc(traits, func(trait string) bool { return !slices.Contains(s.Traits, trait) })
+	return !slices.ContainsFunc(traits, func(trait string) bool { return !slices.Contains(strings.Fields(s.Traits), trait) })
 }
 
 // ackedBetween reports whether the violation's message, if it has one, was acknowledged in a period.
