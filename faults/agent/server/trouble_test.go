@@ -23,16 +23,18 @@ func TestQueueFailureIsReported(t *testing.T) {
 	must(err)
 	_, err = s.inject(agent.Request{Op: agent.Shape, Ref: 1, Shaping: &agent.Shaping{Loss: 1000}})
 	must(err)
-	requests, toAgent := io.Pipe()
-	fromAgent, answers := io.Pipe()
-	ended := make(chan error, 1)
-	go func() { ended <- s.serve(context.Background(), requests, &writer{out: answers}) }()
 
+	// The queue breaks before the agent serves, because the agent removes a pump that has failed.
 	null, err := os.Open(os.DevNull)
 	must(err)
 	defer null.Close()
 	must(unix.Dup3(int(null.Fd()), s.pump.queue.FD(), unix.O_CLOEXEC)) // replace the queue's socket with a file that is not a socket
 	s.pump.wake()
+
+	requests, toAgent := io.Pipe()
+	fromAgent, answers := io.Pipe()
+	ended := make(chan error, 1)
+	go func() { ended <- s.serve(context.Background(), requests, &writer{out: answers}) }()
 	lines := bufio.NewScanner(fromAgent)
 	next := func() agent.Answer {
 		if !lines.Scan() {
