@@ -167,6 +167,9 @@ func (t topicSession) create(ctx context.Context, replicas int) error {
 		configs["cleanup.policy"] = "compact,delete" // Kafka trims no topic that is only compacted
 		configs["min.cleanable.dirty.ratio"] = "0.01"
 	}
+	// Kafka's default of a week. The brokers' own limit may be seconds, and a follower that rolls the segments
+	// of every topic so often cannot catch up on a small machine.
+	configs["segment.ms"] = "604800000"
 	if t.Settings["segments"] == "short" {
 		configs["segment.ms"] = "3000"
 	}
