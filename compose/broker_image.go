@@ -159,7 +159,9 @@ func (r *launcher) openDataDirs(ctx context.Context) error {
 		}
 		broker := scenarios.BrokerName(i + 1)
 		err := r.engine.api.CopyToContainer(ctx, r.objects.name(broker), path.Dir(dir), &archive, container.CopyToContainerOptions{})
-		if err != nil {
+		// The engine copies nothing into a project's read-only container, whose volume stays as Docker makes it.
+		isReadOnly := err != nil && r.Plan.Target.Image == "" && strings.Contains(err.Error(), "read-only")
+		if err != nil && !isReadOnly {
 			return fmt.Errorf("prepare %s of %s: %w", dir, broker, err)
 		}
 	}

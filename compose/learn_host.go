@@ -104,11 +104,18 @@ func (h *projectHost) logEndings() (lines []string) {
 }
 
 func (h *projectHost) logEnding(s *service) string {
-	if last := s.lastExit.Load(); last != nil {
-		return fmt.Sprintf("%s has exited %s, last with %s. Its log says:\n    %s", s.Service, times(last.Life), last.How, h.startupLines(s))
-	}
 	words, _ := h.LastWords(s.Process)
-	return fmt.Sprintf("The log of %s ends: %.400s", s.Service, words)
+	ending := fmt.Sprintf("The log of %s ends: %.400s", s.Service, words)
+	last := s.lastExit.Load()
+	if last == nil {
+		return ending
+	}
+	errorLines := h.startupLines(s)
+	exits := fmt.Sprintf("%s has exited %s, last with %s. Its log says:\n    %s", s.Service, times(last.Life), last.How, errorLines)
+	if errorLines == words {
+		return exits
+	}
+	return exits + "\n  " + ending // one early exit is usual, and then the end explains more
 }
 
 func times(n int) string {

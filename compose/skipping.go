@@ -57,6 +57,9 @@ func (r *launcher) traced(t stack.Tracee) (command []string) {
 	if command != nil && len(t.Borrowed) > 0 {
 		command = slices.Insert(command, len(traceCommand), "--borrowed", strings.Join(t.Borrowed, ","))
 	}
+	if command != nil && t.HasInit {
+		command = slices.Insert(command, len(traceCommand), "--under-init")
+	}
 	return command
 }
 

@@ -135,7 +135,8 @@ func (m *Machine) describeMissingEffects() string {
 // they lose their broker, and rely on a supervisor, so the instance is restarted.
 func (m *Machine) instanceExited(p *process, words string) {
 	m.record(history.AppNote(appnote.Exited{Instance: p.Name, How: words}))
-	if !m.awaitsFirstEffect() {
+	mayNeedOthers := m.phase == history.PhaseBoot && m.startsTogether()
+	if !m.awaitsFirstEffect() || mayNeedOthers {
 		return
 	}
 	if m.application.earlyExits++; m.application.earlyExits >= maxFailedStarts*m.plan.Workload.Application.Instances {

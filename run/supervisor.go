@@ -274,7 +274,7 @@ func (m *Machine) supervise(p *process) {
 		}
 		m.giveUp(a, faults.ReasonNoEffect)
 	case !p.ready && p.Role == faults.Application && (p.incarnations > 1 || p.Spare): // the check of its recovery reports this
-	case !p.ready && p.Role == faults.Application && m.startsTogether(): // the host limits a first start, by the number of services
+	case !p.ready && p.Role == faults.Application && m.application.startsAfter != nil: // the host limits a first start, by the number of services
 	case !p.ready && !p.retired && (p.overdue && len(m.actions) == 0 || m.timedOut(p.since, readyWithin)):
 		if p.Role != faults.Broker {
 			m.fail(p.Name + " did not start in time")

@@ -82,6 +82,12 @@ func (p CallPattern) Matches(method, host, path string) bool {
 	return hasMethod && matchesStars(wantedHost, host) && matchesStars(wantedPath, path)
 }
 
+// MatchesHost reports whether the pattern selects some calls to a host, which is written as for Matches.
+func (p CallPattern) MatchesHost(host string) bool {
+	_, wanted, _ := p.parts()
+	return matchesStars(wanted, host)
+}
+
 // matchesStars reports whether a text fits a pattern in which each * stands for any text.
 func matchesStars(pattern, text string) bool {
 	parts := strings.Split(pattern, "*")

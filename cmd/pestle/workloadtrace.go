@@ -28,6 +28,7 @@ func traceCommand() *cobra.Command {
 	flags.StringVar((*string)(&launcher.Clock), "clock", "", "lead or follow the run's clock, which skips idle time")
 	flags.BoolVar(&launcher.ClockOnly, "clock-only", false, "report no reads and writes")
 	flags.StringVar(&launcher.ClockDir, "clock-dir", "", "directory of the clock's socket, if it is not --dir")
+	flags.BoolVar(&launcher.UnderInit, "under-init", false, "exit as soon as the command does, as a container's init would")
 	flags.BoolVar(&launcher.DropPtrace, "drop-ptrace", false, "take CAP_SYS_PTRACE from the command")
 	flags.StringSliceVar(&launcher.Borrowed, "borrowed", nil, "capabilities to take from the command, such as KILL")
 	return cmd

@@ -17,10 +17,11 @@ services:
     ports: ["16379:6379"]
     healthcheck: {test: [CMD, sh, -c, 'test "$$LD_PRELOAD" && redis-cli ping'], interval: 1s}
 
-  # It starts as its own user, and reaches the queue through the engine's machine.
+  # It starts as its own user under an init, and reaches the queue through the engine's machine.
   worker:
     <<: *confined
     user: "999"
+    init: true
     command: [confined, "0", "", work]
     extra_hosts: ["host.docker.internal:host-gateway"]
     depends_on: {queue: {condition: service_healthy}}

@@ -321,6 +321,14 @@ func TestAStateInAnotherLanguageOutranksTheCopyOfAMessage(t *testing.T) {
 	}
 }
 
+func TestWorkInProgressIsNoEffectInAColumnWithAnyName(t *testing.T) {
+	s := &shop{api: "INSERT INTO jobs VALUES ('$1', 'queued')", worker: []string{"UPDATE jobs SET step = 'processing' WHERE ref = '$1'"}}
+	path, err := s.follow(t, "CREATE TABLE jobs (ref text, step text)", withID)
+	if err == nil {
+		t.Errorf("the effect is %s", path.Effect.What)
+	}
+}
+
 func TestFollowTriesTheFormsOfAnID(t *testing.T) {
 	s := &shop{api: order, worker: []string{setOrder("paid = 1")}, accepts: func(body string) bool { return len(body) == 36 }}
 	if path, err := s.follow(t, schema, withID); err != nil || path.IDForm != "uuid" {

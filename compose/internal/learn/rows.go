@@ -178,6 +178,8 @@ func changeOf(h history) (change string, conditions []string) {
 			column = cmp.Or(column, name)
 		case old == "false" || old == "0" || old == "":
 			flag = cmp.Or(flag, name)
+		case isInProgress(value): // the column has an unusual name
+			return name, nil
 		case kindValue.MatchString(old) && kindValue.MatchString(value):
 			reworded = cmp.Or(reworded, name)
 		}

@@ -5,6 +5,8 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+
+	"pestle/scenarios"
 )
 
 // This file plays the engine's machine, through whose published ports some services reach each other.
@@ -15,7 +17,21 @@ func (s *StandIn) IsPublished(address netip.AddrPort) bool {
 }
 
 func (s *StandIn) isPublished(r route) bool {
-	return slices.Contains(s.options.MachineNames, r.host) && slices.Contains(s.options.Published, r.port)
+	return slices.Contains(s.options.MachineNames, r.host) && slices.Contains(s.options.Published, r.port) && !s.mustAnswer(r)
+}
+
+// mustAnswer reports whether the scenario has an effect or a response that the calls of a route may have.
+func (s *StandIn) mustAnswer(r route) bool {
+	patterns := slices.Clone(s.options.Effects)
+	for _, response := range s.options.Responses {
+		patterns = append(patterns, response.To)
+	}
+	return slices.ContainsFunc(patterns, func(p scenarios.CallPattern) bool {
+		if p.IsMail() {
+			return slices.Contains(mailPorts, r.port) || slices.Contains(secureMailPorts, r.port)
+		}
+		return p.MatchesHost(r.host)
+	})
 }
 
 // relay connects a client to the service that publishes a port. As with the engine's own proxy, the

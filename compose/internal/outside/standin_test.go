@@ -418,6 +418,21 @@ func TestANilStandInHasNothing(t *testing.T) {
 	}
 }
 
+func TestAPublishedPortWhoseCallsAreEffectsIsNotRelayed(t *testing.T) {
+	const machine = "host.docker.internal"
+	for pattern, want := range map[scenarios.CallPattern][]uint16{
+		"POST " + machine + "/charge": nil,
+		"POST api.example/charge":     {1025, 8000},
+		"MAIL *":                      {8000},
+	} {
+		s := &StandIn{options: Options{Effects: []scenarios.CallPattern{pattern}, MachineNames: []string{machine}, Published: []uint16{1025, 8000}}}
+		relayed := slices.DeleteFunc([]uint16{1025, 8000}, func(port uint16) bool { return !s.isPublished(route{host: machine, port: port}) })
+		if !slices.Equal(relayed, want) {
+			t.Errorf("%s: the ports %v are relayed, want %v", pattern, relayed, want)
+		}
+	}
+}
+
 func TestOnlyAPublishedPortOfTheMachineLeadsToAService(t *testing.T) {
 	const machine, fromService = "host.docker.internal", "from the service"
 	w := newWorld(t, Options{MachineNames: []string{machine}, Published: []uint16{8000}, DialPublished: func(uint16) (net.Conn, error) {

@@ -47,10 +47,13 @@ func (c *Copy) machineNames() []string {
 func (c *Copy) publishedPorts() map[uint16]Published {
 	ports := map[uint16]Published{}
 	for _, s := range c.Selected {
+		process := c.first(s.Name).Name
+		if process == "" { // the service has no replica
+			continue
+		}
 		for _, p := range s.Ports {
 			number, err := strconv.ParseUint(fmt.Sprint(p.Published), 10, 16)
 			if err == nil && number != 0 && p.Protocol != "udp" && s.NetworkMode != "host" && s.NetworkMode != "none" {
-				process := c.first(s.Name).Name
 				ports[uint16(number)] = Published{Process: process, Address: HostOf(process) + ":" + strconv.Itoa(p.Target)}
 			}
 		}

@@ -40,6 +40,7 @@ type Tracee struct {
 	scenarios.Process
 	Command  []string
 	Borrowed []string // the capabilities that the container would have only for its tracer
+	HasInit  bool     // the engine's init is the container's first process
 }
 
 // Unit is one container of a copy. It is named Site.Name-Process.

@@ -46,6 +46,14 @@ func TestATracerBorrowsWhatItLacksWhereThatIsHarmless(t *testing.T) {
 	}
 }
 
+func TestATracerIsToldOfAnInit(t *testing.T) {
+	for keys, want := range map[string]bool{`"init": true`: true, `"init": false`: false, `"tty": false`: false} {
+		if _, tracee := tracedApp(t, keys, "", Image{}); tracee.HasInit != want {
+			t.Errorf("%s: HasInit is %t", keys, tracee.HasInit)
+		}
+	}
+}
+
 func TestATracerPreloadsNothing(t *testing.T) {
 	app, _ := tracedApp(t, `"environment": {"LD_AUDIT": "audit.so"}`, "", Image{Env: []string{"LD_PRELOAD=jemalloc.so"}})
 	want := object{"LD_AUDIT": "", "PESTLE_KEPT_LD_AUDIT": "audit.so", "LD_PRELOAD": "", "PESTLE_KEPT_LD_PRELOAD": "jemalloc.so"}

@@ -24,7 +24,7 @@ func (m *Model) trace(service object, s *Service, p scenarios.Process, command [
 	if !m.sharesHostProcesses(s) {
 		lent = slices.DeleteFunc(slices.Clone(tracerCapabilities), s.hasCapability)
 	}
-	traced := m.site.Trace(Tracee{Process: p, Command: command, Borrowed: lent})
+	traced := m.site.Trace(Tracee{Process: p, Command: command, Borrowed: lent, HasInit: service["init"] == true})
 	if traced == nil {
 		return false
 	}

@@ -72,16 +72,17 @@ type App struct {
 	interrupt  context.Context // done when the user interrupts the run
 	background context.Context // done when the main loop has ended
 
-	prepared  bool                          // application.prepare has run
-	starting  map[string]context.CancelFunc // ends the wait for an instance's readiness, by its name
-	swallowed bool                          // a wrapper that swallows the stop signal has been noted
-	logs      []*effects.Log
-	refusal   string // why the latest input was not accepted, or ""
-	reading   reading
-	tracing   tracing
-	clock     clock
-	invariant invariant
-	views     queueViews
+	prepared    bool                          // application.prepare has run
+	starting    map[string]context.CancelFunc // ends the wait for an instance's readiness, by its name
+	firstStarts firstStarts
+	swallowed   bool // a wrapper that swallows the stop signal has been noted
+	logs        []*effects.Log
+	refusal     string // why the latest input was not accepted, or ""
+	reading     reading
+	tracing     tracing
+	clock       clock
+	invariant   invariant
+	views       queueViews
 }
 
 // Open returns the plan's service, or nil if it has none. It makes sure that the service's store is

@@ -42,7 +42,7 @@ func (a *App) Start(name string, life int) bool {
 		return false
 	}
 	a.note(appnote.Started{Instance: name, Life: life})
-	a.launch(p, first && !p.Spare)
+	a.launch(p, first && !p.Spare || a.firstStarts.isRepeated(name))
 	if first {
 		a.addLog(name)
 	}
@@ -93,14 +93,18 @@ func (a *App) launch(p scenarios.Process, first bool) {
 	}
 	running, cancel := context.WithCancel(a.background)
 	a.starting[p.Name] = cancel
+	isAmongOthers := first && a.firstStarts.begin(p)
 	go func() {
 		defer a.holdForLog(p)()
 		err := wait.Ready(running, wait.Limits{Within: within}, check)
 		a.post(a.background, func() {
 			exited := running.Err() != nil
+			a.firstStarts.end(p)
 			switch {
 			case !exited && err == nil:
 				a.Loop.Enqueue(ready)
+			case first && exited && (isAmongOthers || a.firstStarts.hasOthers(p)):
+				a.firstStarts.repeat(p)
 			case first && exited:
 				a.failStart(p.Name, "exited before it was ready")
 			case first:

@@ -61,6 +61,27 @@ func TestAForbiddenSignalEndsTheLauncher(t *testing.T) {
 	}
 }
 
+const underInitVariable = "UNDER_INIT"
+
+func TestUnderAnInitTheLauncherEndsWithAScript(t *testing.T) {
+	const script = `setsid sh -c 'trap "echo stopped; exit" TERM; echo started; while :; do read -r line; done' <&3 & wait`
+	input, keptOpen, err := os.Pipe()
+	must(0, err)
+	defer keptOpen.Close()
+	defer input.Close()
+	cmd := launcherOf(t, LeadClock, "", "sh", "-c", "exec 3<&0; "+script)
+	cmd.Env = append(os.Environ(), underInitVariable+"=1")
+	cmd.Stdin = input
+	lines := bufio.NewScanner(must(cmd.StdoutPipe()))
+	must(0, cmd.Start())
+	lines.Scan()
+	must(0, cmd.Process.Signal(unix.SIGTERM))
+	if lines.Scan() {
+		t.Errorf("the script's child says %q", lines.Text())
+	}
+	_ = cmd.Wait() // it has died of the signal
+}
+
 func TestAProgramInANewNamespaceGetsAFixedPID(t *testing.T) {
 	cmd := launcherOf(t, LeadClock, "", "sh", "-c", "echo $$")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWPID}

@@ -29,6 +29,8 @@ type Options struct {
 	ClockOnly bool   // the program is no instance of the service under test, so its calls are not reported
 	ClockDir  string // the directory of the clock's socket, if that is not Dir
 
+	UnderInit bool // the launcher is the child of a container's init, which ends the container when that child exits
+
 	DropPtrace bool     // the same as SYS_PTRACE in Borrowed
 	Borrowed   []string // the capabilities that the launcher's container has only for the launcher, such as KILL
 }

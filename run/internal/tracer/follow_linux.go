@@ -30,6 +30,7 @@ type tracer struct {
 	signalsRoot bool // signals go to the program's first process, as a container engine's do, and not to its group
 	runsBroker  bool // every signal asks the program to stop, because a system chooses its stop signal
 	inContainer bool // the launcher stands for a container's first process
+	underInit   bool // see Options.UnderInit
 }
 
 // follow handles stops until the program has ended, and returns the status of its first process.
@@ -50,7 +51,7 @@ func (t *tracer) follow() (result unix.WaitStatus) {
 			t.handleStop(t.thread(tid), status)
 		case tid != t.root:
 			t.forget(tid)
-		case t.stop == 0 || status == 0:
+		case t.stop == 0 || status == 0 || t.underInit:
 			return status
 		default: // a script died of the stop signal, and its children are still shutting down
 			result = status

@@ -32,6 +32,7 @@ func TestMain(m *testing.M) {
 	case string(LeadClock), string(FollowClock), "file-times":
 		o := Options{Clock: ClockRole(args[0]), Dir: args[1], Instance: "follower", ClockOnly: true, Args: os.Args[3:]}
 		o.DropPtrace = os.Getenv(dropPtraceVariable) != ""
+		o.UnderInit = os.Getenv(underInitVariable) != ""
 		fmt.Println(Run(context.Background(), o))
 		os.Exit(127)
 	case "without-kill":

@@ -135,7 +135,8 @@ func trace(ctx context.Context, o Options, harness *net.UnixConn) error {
 	defer gate.Close()
 	t.root = pid
 	t.runsBroker = o.Files != ""
-	t.inContainer = os.Getpid() == 1 || o.Clock == FollowClock && o.ClockOnly
+	t.underInit = o.UnderInit
+	t.inContainer = os.Getpid() == 1 || o.UnderInit || o.Clock == FollowClock && o.ClockOnly
 	t.signalsRoot = t.inContainer || filters&serviceFilter != 0
 	if err := seize(gate, filters); err != nil {
 		_ = unix.Kill(pid, unix.SIGKILL) // err says what went wrong
