@@ -13,8 +13,8 @@ import (
 // topicGroup is a set of side topics that failed with one cause.
 type topicGroup struct {
 	failed []*judgedTopic
-	traits []string // What they all have.
-	passed int      // Number of the topics with those traits that did not fail so.
+	traits []string // Settings and kinds of operation that all failed topics have.
+	passed int      // Number of topics that have those traits and did not fail in this way.
 }
 
 // strength is higher for a group that is large and has few exceptions.

@@ -114,7 +114,7 @@ type Verdict struct {
 
 	Classes   []ClassResult `json:"classes,omitempty"`   // what an application has survived of each class of faults
 	Tolerated []Tolerated   `json:"tolerated,omitempty"` // what went wrong in it without breaking a promise
-	Undecided []Undecided   `json:"undecided,omitempty"` // what may have gone wrong in it
+	Undecided []Undecided   `json:"undecided,omitempty"` // the suspicions about the application that the run could not settle
 
 	OnlyGaps bool `json:"only_gaps,omitempty"` // whether the run would pass but for the cells that have a gap
 }

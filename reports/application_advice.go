@@ -115,11 +115,26 @@ func (a *Application) above(wait appnote.Wait) string {
 		return ""
 	}
 	lengths := a.waits[wait]
-	wasCut := a.Clock != nil && slices.ContainsFunc(a.Clock.Cuts, func(c WaitCut) bool { return c.Wait == string(wait) })
-	if wasCut {
-		return " above " + form.FormatDuration(lengths.usual)
+	longestCut, wasCut := a.longestCut(wait)
+	hadFullWait := !wasCut || wait == appnote.DrainWait && a.hasOverdue
+	if hadFullWait {
+		return " above " + form.FormatDuration(max(lengths.usual, lengths.long))
 	}
-	return " above " + form.FormatDuration(max(lengths.usual, lengths.long))
+	return " above " + form.FormatDuration(max(lengths.usual, longestCut/second*second))
+}
+
+// longestCut returns the length of the longest wait of a kind that has ended early, and reports whether one has.
+func (a *Application) longestCut(wait appnote.Wait) (length int64, found bool) {
+	if a.Clock == nil {
+		return 0, false
+	}
+	for _, c := range a.Clock.Cuts {
+		if c.Wait == string(wait) {
+			length = max(length, c.Waited)
+			found = true
+		}
+	}
+	return length, found
 }
 
 // wasHandledAfterItsFault reports whether the timeline shows an instance with an input, then a fault, and

@@ -34,6 +34,7 @@ type Application struct {
 	programs     []string                     // names of the processes that are no stores
 	waits        map[appnote.Wait]waitLengths // of the drain and the recovery; nil without standard faults
 	listsPending bool                         // the scenario has application.pending
+	hasOverdue   bool                         // some input has had its full wait in vain
 	senderHung   bool
 	caveats      []string // sentences about what differed from production, such as outside calls without an answer
 	begun        []string // the distinct names with which trials began
@@ -137,6 +138,8 @@ func (t *applicationTally) observe(e *history.Event) {
 	t.addDelay(t.delays.observe(e))
 	t.observeAttempts(e)
 	switch n := e.AppNote().(type) {
+	case appnote.Overdue:
+		t.hasOverdue = true
 	case appnote.Untraced:
 		t.Untraced = cmp.Or(t.Untraced, n.Why)
 	case appnote.Step:

@@ -58,4 +58,8 @@ func TestAHintNamesTheRealLengthOfTheWait(t *testing.T) {
 	wantParts(t, skipped.lossAdvice(checker.Verdict{}, queued), "is not lost", "raise phases.drain above 65m.")
 	cut := Run{Application: applicationAfter(plan, appnote.WaitCut{Wait: appnote.DrainWait})}
 	wantParts(t, cut.lossAdvice(checker.Verdict{}, queued), "raise phases.drain above 70s.")
+	cutLate := Run{Application: applicationAfter(plan, appnote.WaitCut{Wait: appnote.DrainWait, Waited: 2400 * second})}
+	wantParts(t, cutLate.lossAdvice(checker.Verdict{}, queued), "raise phases.drain above 40m.")
+	cutOnce := Run{Application: applicationAfter(plan, appnote.WaitCut{Wait: appnote.DrainWait}, appnote.Overdue{Input: "producer-1-1"})}
+	wantParts(t, cutOnce.lossAdvice(checker.Verdict{}, queued), "raise phases.drain above 65m.")
 }

@@ -71,7 +71,7 @@ type VerdictFile struct {
 	Application  *Application          `json:"application,omitempty"`  // what was tested of the user's application
 	Classes      []checker.ClassResult `json:"classes,omitempty"`      // what that application has survived of each class of faults
 	Tolerated    []checker.Tolerated   `json:"tolerated,omitempty"`    // what went wrong in it without breaking a promise
-	Undecided    []checker.Undecided   `json:"undecided,omitempty"`    // what may have gone wrong in it
+	Undecided    []checker.Undecided   `json:"undecided,omitempty"`    // the suspicions about the application that the run could not settle
 	ExactRepeat  *ExactRepeat          `json:"exact_repeat,omitempty"` // the repeat of a failure that rests on a deadline, in a run that skips idle time
 	VM           *VM                   `json:"vm,omitempty"`           // the emulated machine, in the vm world
 }

@@ -20,12 +20,45 @@ type evidenceModel struct {
 	hiddenQueue  bool  // no broker reports the backlog
 	searchable   bool  // a search of the brokers' data shows that queue
 
+	listsPending bool  // the scenario sends the inputs itself, and has application.pending
+	blindFor     int64 // the time after each kill in which every look at the backlog but the first fails
+	needsLooks   bool  // an empty backlog is known only after looks that are close together, as RabbitMQ's is
+
 	readsMalformed bool  // the tracer recognises a malformed input
 	copiesIt       bool  // the service stores that input, and acknowledges it
 	keepsIt        bool  // the service never acknowledges it
 	diesAfter      int64 // the time after which that input stops all instances, or 0
 
 	malformedAt int64
+	tested      []string // the steps before which the views of the queue were tested
+	killedAt    int64
+	looks       int // since then
+
+	emptySince, lookedAt int64
+}
+
+func (e *evidenceModel) declare(a *scenarios.Application) {
+	if e != nil && e.listsPending {
+		a.Send = &scenarios.Send{Command: []string{"send"}}
+		a.Pending = []string{"pending"}
+	}
+}
+
+// knowsBacklog reports whether a look at the backlog succeeds.
+func (e *evidenceModel) knowsBacklog(s *serviceModel, backlog int) bool {
+	const window = 3 * second
+	if struck := s.timesOf(history.NoteAppStruck); e.blindFor > 0 && len(struck) > 0 && slices.Max(struck) > e.killedAt {
+		e.killedAt = slices.Max(struck)
+		e.looks = 0
+	}
+	e.looks++
+	if backlog > 0 || s.now-e.lookedAt > window {
+		e.emptySince = s.now
+	}
+	e.lookedAt = s.now
+	isBlind := e.looks > 1 && s.now < e.killedAt+e.blindFor
+	isTooEarly := e.needsLooks && backlog == 0 && s.now < e.emptySince+window
+	return !isBlind && !isTooEarly
 }
 
 func (e *evidenceModel) instruct(s *serviceModel, c *trials.Command) {
@@ -37,6 +70,9 @@ func (e *evidenceModel) instruct(s *serviceModel, c *trials.Command) {
 				s.note(history.AppNote(appnote.Blocked{Instance: in.name}))
 			}
 		}
+	case c.Kind == trials.TestViews:
+		held := s.up[slices.IndexFunc(s.up, func(in *modelInstance) bool { return in.heldAt > 0 })]
+		e.tested = append(e.tested, s.steps[held.next])
 	case c.Kind == trials.SendMalformed && e.readsMalformed:
 		e.malformedAt = s.now
 		s.note(history.AppNote(appnote.Attempted{Instance: "application-1"}))
@@ -67,6 +103,9 @@ func (s *serviceModel) outlook() appnote.Outlook {
 	}
 	if e.keepsIt && e.malformedAt > 0 {
 		o.Backlog++
+	}
+	if !e.knowsBacklog(s, o.Backlog) {
+		o = appnote.Outlook{}
 	}
 	if e.hiddenQueue {
 		o = appnote.Outlook{Vacant: e.searchable && len(s.leased)+len(s.queue) == 0}
@@ -134,6 +173,7 @@ func TestAMalformedInputIsWatchedWhileItCanReturn(t *testing.T) {
 		want     string
 	}{
 		"the broker has dropped it":      {evidenceModel{}, true, ""},
+		"the broker says so slowly":      {evidenceModel{needsLooks: true}, true, ""},
 		"the broker's timeout is fatal":  {evidenceModel{keepsIt: true, diesAfter: 30 * minute}, false, stopped},
 		"the service's own copy is":      {evidenceModel{copiesIt: true, diesAfter: 30 * minute}, false, stopped},
 		"a queue that cannot be seen is": {evidenceModel{hiddenQueue: true, diesAfter: 30 * minute}, false, stopped},
@@ -164,6 +204,27 @@ func TestASearchEndsTheWaitForARepeatOnlyWhenTheInputHasLeftItsQueue(t *testing.
 		}
 		if got := s.lengthOf("kill-after/ack"); got < s.lease != searchable {
 			t.Errorf("searchable: %v; the kill after the ack took %d s", searchable, got/second)
+		}
+	}
+}
+
+func TestAFailedLookAtTheBacklogEndsNoWaitForARepeat(t *testing.T) {
+	s := serviceModel{
+		steps: storeThenAck, clock: allSkipped, lease: 40 * second, promises: noRepeatInCrashes,
+		evidence: &evidenceModel{blindFor: 20 * second},
+	}
+	s.run(t, withParts("kill/ack", scenarios.StandardSteps))
+	if got := s.lengthOf("kill/ack"); got < s.lease {
+		t.Errorf("the trial was closed after %d s, before the input's lease was over", got/second)
+	}
+}
+
+func TestThePendingListIsTestedInEveryRun(t *testing.T) {
+	for _, only := range []string{"", "kill/ack"} {
+		s := serviceModel{steps: storeThenAck, clock: allSkipped, evidence: &evidenceModel{listsPending: true}}
+		s.run(t, withParts(only, scenarios.StandardSteps))
+		if got := s.evidence.tested; !slices.Equal(got, []string{"store"}) {
+			t.Errorf("with only %q, the list was tested before %q", only, got)
 		}
 	}
 }

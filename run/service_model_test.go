@@ -154,6 +154,7 @@ func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ..
 	plan.Seed += s.seed
 	a.Promises = s.promises
 	s.dedup.declare(&plan)
+	s.evidence.declare(a)
 	if s.invariant != nil {
 		a.Invariant = []string{"check"}
 	}

@@ -28,10 +28,9 @@ type display struct {
 	statuses int  // number of those lines that announced a slow step
 	reported int  // number of progress lines that a brief display has printed for this run
 
-	dir    string   // the directory of the run, as the user would type it; "" if the run is not kept
-	found  []string // the fingerprints of the findings that have been printed
-	blamed []string // the faults that those findings name
-	waits  waitLog
+	dir   string   // the directory of the run, as the user would type it; "" if the run is not kept
+	found []string // the fingerprints of the findings that have been printed
+	waits waitLog
 }
 
 func newDisplay(out io.Writer) *display {
@@ -109,15 +108,8 @@ func (d *display) findings(latest *driver.Finding, label, remark string) {
 // progress shows a run's findings and progress. Updates within one phase are rate-limited.
 func (d *display) progress(p driver.Progress) {
 	d.findings(p.Found, "found", "")
-	for f := p.Found; f != nil; f = f.Earlier {
-		if !slices.Contains(d.blamed, f.Trial) {
-			d.blamed = append(d.blamed, f.Trial)
-		}
-	}
-	if p.Suspected != nil && !slices.Contains(d.blamed, p.Suspected.Trial) { // the exact repeat of a finding waits only briefly
-		d.findings(p.Suspected, "suspected", " This may still clear; until then, the fault does not count as passed.")
-	}
-	if d.waits.isNews(p.Wait) && !d.Terminal {
+	d.findings(p.Suspected, "suspected", " This may still clear in the replay. The fault does not count as passed.")
+	if d.waits.isNews(p.Wait) {
 		d.Line("waiting    %s", describeWait(p.Wait))
 	}
 	if d.brief && !d.Terminal {

@@ -55,7 +55,7 @@ func TestASuspicionSaysThatItMayClear(t *testing.T) {
 	show := newRunDisplay(&out, false)
 	show.dir = "runs/app"
 	show.progress(driver.Progress{Suspected: &driver.Finding{Fingerprint: "no-loss@crash", Text: "an effect is late", Trial: "kill/db"}})
-	const want = `suspected  An effect is late. This may still clear; until then, the fault does not count as passed.
+	const want = `suspected  An effect is late. This may still clear in the replay. The fault does not count as passed.
            pestle replay runs/app --only kill/db
 `
 	if !strings.HasPrefix(out.String(), want) {

@@ -17,7 +17,7 @@ func describeWait(w run.Wait) string {
 	return fmt.Sprintf("for %s (%d of up to %d min)", w.For, minutes(w.Lasted), limit)
 }
 
-// waitLog picks the waits that get a line of their own in a log. A service with a lease of two minutes has
+// waitLog picks the waits that get a line of their own. A service with a lease of two minutes has
 // such a wait after every crash, and a line for each would hide the one that lasts an hour.
 type waitLog struct {
 	current   run.Wait

@@ -84,7 +84,9 @@ func (l *runner) sink(e *history.Event) error {
 	case history.NoteAppTrial, history.NoteAppClosed, history.NoteAppDrained, history.PhaseHeal:
 		verdict := l.Verdict()
 		l.found = l.found.with(verdict.Properties)
-		l.suspected = l.suspected.withSuspicions(verdict)
+		if !l.Plan.Standard.Long.Brief { // the exact repeat of a finding waits too briefly for a suspicion
+			l.suspected = l.suspected.withSuspicions(verdict)
+		}
 	case history.NoteAppHung:
 		l.pickUpStalls()
 	case history.NoteAppStalled:

@@ -18,7 +18,7 @@ func (a *App) inspectHold() {
 	others, isHeld := a.tracing.watcher.Bystanders(trials.BrokerTitle(a.Plan.Target))
 	switch {
 	case !isHeld || others.Worked:
-	case others.Reread:
+	case others.Reread && !a.spec.OwnInputs(): // a job library also reads a held job to see whether its lease is over
 		a.note(appnote.Blocked{Instance: others.Instance})
 	case !others.Wrote && a.isCutOff(others):
 		a.note(appnote.Blocked{Instance: others.Instance, CutOff: true})

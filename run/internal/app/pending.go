@@ -18,6 +18,7 @@ import (
 // queueViews holds the results of those tests.
 type queueViews struct {
 	listMissed   atomic.Bool // application.pending has left out an unfinished input; the poller reads this field
+	brokerKnows  atomic.Bool // a broker has reported the backlog before; the poller writes this field
 	searchFound  bool        // the search has found such an input in a queue
 	searchMissed bool        // it has missed one
 }
@@ -66,7 +67,10 @@ func (a *App) withPending(ctx context.Context, b effects.Backlog) effects.Backlo
 		}
 	}
 	b.Messages += b.Listed
-	needsNoBroker := a.spec.OwnInputs() && !a.views.listMissed.Load()
+	if b.Known {
+		a.views.brokerKnows.Store(true)
+	}
+	needsNoBroker := a.spec.OwnInputs() && !a.views.listMissed.Load() && !a.views.brokerKnows.Load()
 	b.Known = err == nil && (b.Known || needsNoBroker)
 	return b
 }

@@ -48,6 +48,14 @@ func TestThePendingListDoesNotStandInForASilentBroker(t *testing.T) {
 	}
 }
 
+func TestThePendingListDoesNotStandInForABrokerThatHasAnsweredBefore(t *testing.T) {
+	a, _ := appWithPending(t, "", "")
+	a.withPending(t.Context(), effects.Backlog{Known: true})
+	if a.withPending(t.Context(), effects.Backlog{}).Known {
+		t.Error("the backlog is known")
+	}
+}
+
 func TestAPendingListThatMissesAHeldInputEndsNoWait(t *testing.T) {
 	for whileHeld, isTrusted := range map[string]bool{"producer-1-4\n": true, "!": true, "": false} {
 		a, notes := appWithPending(t, whileHeld, "")

@@ -78,19 +78,21 @@ func (w *watch) untilDropped(isOver task) task {
 	if !w.seesDrops() {
 		return isOver
 	}
-	pause := commitTime // a copy may be written after the acknowledgement
+	pace := surveyPace{pause: commitTime} // a copy may be written after the acknowledgement
 	return repeat(func(round int) task {
-		mayBeDropped := round > 0 && !w.tracer.calls.copied // then the previous round has had the brokers asked
-		w.result.Dropped = mayBeDropped && w.traffic.outlook.BacklogKnown && w.traffic.outlook.Backlog == 0
+		var latest *appnote.Outlook
+		if round > 0 {
+			latest = w.traffic.outlook
+		}
+		isEmpty := latest != nil && latest.BacklogKnown && latest.Backlog == 0
+		w.result.Dropped = isEmpty && !w.tracer.calls.copied
 		if w.result.Dropped || isOver() {
 			return nil
 		}
 		if w.tracer.calls.copied {
 			return isOver
 		}
-		rest := w.within(pause, isOver)
-		pause = min(2*pause, longestSurveyPause)
-		return inOrder(rest, w.traffic.assess())
+		return inOrder(w.within(pace.next(latest), isOver), w.traffic.assess())
 	})
 }
 

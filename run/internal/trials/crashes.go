@@ -8,7 +8,6 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/inputs"
 	"pestle/scenarios"
 )
 
@@ -52,13 +51,6 @@ func (c *crashes) killBefore(s step) *trial {
 			}
 		}), t.killHeld())
 	})
-}
-
-// testViewsOn has the views of the queue tested on a held input, if that must still be in its queue.
-func (c *crashes) testViewsOn(in *inputs.Input) {
-	if c.has.EarlyEnds && in.Accepted && in.EffectAt == 0 && !c.inputs.HasSomeEffects(in.ID) {
-		c.world.Do(Command{Kind: TestViews, Name: in.ID})
-	}
 }
 
 // killAfter returns the trial that kills an instance just after a step. That also comes before

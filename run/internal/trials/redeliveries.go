@@ -12,6 +12,25 @@ const (
 	longestSurveyPause = 120 * second
 )
 
+// surveyPace gives the growing pauses between the looks at a backlog.
+type surveyPace struct {
+	pause      int64
+	wasUnknown bool
+}
+
+// next returns the pause after a look, or before the first one if latest is nil. The pauses start again when
+// the backlog becomes unknown, because RabbitMQ's is known to be empty only after several looks in a row.
+func (p *surveyPace) next(latest *appnote.Outlook) int64 {
+	isUnknown := latest != nil && !latest.BacklogKnown
+	if isUnknown && !p.wasUnknown {
+		p.pause = afterglow
+	}
+	p.wasUnknown = isUnknown
+	pause := p.pause
+	p.pause = min(2*pause, longestSurveyPause)
+	return pause
+}
+
 // awaitRedeliveries returns that wait, if a repeat matters.
 func (c *claim) awaitRedeliveries() task {
 	if !c.plan.RepeatsCount() || c.trial.class == appnote.BadInput || c.keepsBacklog {
@@ -32,10 +51,11 @@ func (c *claim) awaitRedeliveries() task {
 // untilBacklogIsGone returns the task that lasts until the brokers hold no message of the trial.
 func (c *claim) untilBacklogIsGone() task {
 	wait := c.beginDrain()
-	pause := afterglow
+	pace := surveyPace{pause: afterglow}
 	lastExit := c.fleet.allExits + exitsOfLoop
 	surveys := repeat(func(int) task {
-		isGone := c.traffic.outlook.Backlog <= c.backlog
+		outlook := c.traffic.outlook
+		isGone := outlook.Backlog <= c.backlog && (outlook.BacklogKnown || !c.has.EarlyEnds)
 		if isGone || c.fleet.allExits >= lastExit {
 			return nil
 		}
@@ -43,9 +63,7 @@ func (c *claim) untilBacklogIsGone() task {
 			c.keepsBacklog = c.world.Now()-wait.began >= wait.long
 			return nil
 		}
-		rest := c.within(pause, wait.overSilently)
-		pause = min(2*pause, longestSurveyPause)
-		return inOrder(rest, c.traffic.assess())
+		return inOrder(c.within(pace.next(outlook), wait.overSilently), c.traffic.assess())
 	})
 	return wait.announcing("the queue to be empty", surveys)
 }

@@ -79,7 +79,7 @@ func (s *schedule) choose() {
 
 // runFaults returns the task that runs all trials apart from the malformed inputs.
 func (s *schedule) runFaults() task {
-	return inOrder(s.closeWarmUp(), do(s.choose), repeat(s.next), decide(s.repeatInput), do(s.budget.noteLeftOut), do(s.reportGaps))
+	return inOrder(s.testPendingList(), s.closeWarmUp(), do(s.choose), repeat(s.next), decide(s.repeatInput), do(s.budget.noteLeftOut), do(s.reportGaps))
 }
 
 // reportGaps records why the run has not done what its plan says, if it has not.
