@@ -24,6 +24,7 @@ type Loose struct {
 	Disk
 
 	files     map[uint64]*held
+	unswept   int // the operations since the latest sweep
 	onChange  func(file uint64)
 	notifying map[uint64]bool // files whose contents a fault has changed, and whose callback has not run yet
 }
@@ -100,11 +101,24 @@ func (l *Loose) Close(f *File) {
 	l.lock()
 	defer l.mu.Unlock()
 	l.files[f.id].users--
-	l.sweep()
+	l.sweepIfDue()
+}
+
+// checksPerOperation limits the average cost of the sweeps. With a check of every file in every operation,
+// a broker with thousands of files would take minutes to start.
+const checksPerOperation = 32
+
+// sweepIfDue is called after each operation that may have freed a file.
+func (l *Loose) sweepIfDue() {
+	l.unswept++
+	if l.unswept*checksPerOperation >= len(l.files) {
+		l.sweep()
+	}
 }
 
 // sweep closes and forgets the files that have been unlinked and are no longer in use.
 func (l *Loose) sweep() {
+	l.unswept = 0
 	for number, f := range l.files {
 		if f.users > 0 {
 			continue
@@ -129,7 +143,7 @@ func (l *Loose) Change(room bool, do func() error) error {
 		return syscall.ENOSPC
 	}
 	err := do()
-	l.sweep()
+	l.sweepIfDue()
 	return err
 }
 
@@ -191,6 +205,7 @@ func (l *Loose) Synced() {
 func (l *Loose) LoseWrites(model string, seed uint64) (Loss, error) {
 	l.lock()
 	defer l.mu.Unlock()
+	l.sweep()
 	loss := Loss{Dropped: int64(len(l.m.Pending))}
 	if model == faults.ModelUntorn || model == faults.ModelTotal {
 		l.m.Pending = nil

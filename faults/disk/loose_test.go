@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"testing"
 
 	"pestle/faults"
@@ -32,5 +33,50 @@ func TestPowerLossKeepsASyncedExtension(t *testing.T) {
 	}
 	if info.Size() != size {
 		t.Errorf("the file has %d bytes, want %d", info.Size(), size)
+	}
+}
+
+// looseWithFiles returns a Loose that has had some files opened and closed, and their directory.
+func looseWithFiles(tb testing.TB, count int) (l *Loose, dir string) {
+	l = NewLoose()
+	tb.Cleanup(l.Detach)
+	dir = tb.TempDir()
+	for i := range count {
+		created, err := os.Create(filepath.Join(dir, strconv.Itoa(i)))
+		if err != nil {
+			tb.Fatal(err)
+		}
+		f, _, err := l.Open(created)
+		if err != nil {
+			tb.Fatal(err)
+		}
+		l.Close(f)
+	}
+	return l, dir
+}
+
+func TestARemovedFileIsForgottenSoonAmongManyOthers(t *testing.T) {
+	const count, operations = 10 * checksPerOperation, 10
+	l, dir := looseWithFiles(t, count)
+	for range operations {
+		err := l.Change(false, func() error { return os.RemoveAll(filepath.Join(dir, "0")) })
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := len(l.files); got != count-1 {
+		t.Errorf("%d files are open, want %d", got, count-1)
+	}
+}
+
+// BenchmarkChange should take about as long with many files as with few.
+func BenchmarkChange(b *testing.B) {
+	for _, count := range []int{50, 900} {
+		b.Run(strconv.Itoa(count), func(b *testing.B) {
+			l, _ := looseWithFiles(b, count)
+			for b.Loop() {
+				_ = l.Change(false, func() error { return nil })
+			}
+		})
 	}
 }
