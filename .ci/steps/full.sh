@@ -20,6 +20,9 @@ step_chaos_build() {
 	PESTLE_TEST_FULL=1 go test -count 1 -tags chaos -run Chaos ./cmd/pestle
 }
 
+step race-rest 'the race detector on the packages that the step race leaves out'
+step_race_rest() { detect_races '*.go' "${race_folders[@]/#/:!}"; }
+
 step race-ring0 'the tests of ring 0 under the race detector'
 step_race_ring0() {
 	local packages
@@ -178,7 +181,7 @@ step_release() {
 	.ci/check-release "$tmp/dist"
 }
 
-step process-faults "more scenarios of Pestle's broker as real processes, and its unsafe control"
+step process-faults "more scenarios of Pestle's broker as real processes, part of a sweep, and its unsafe control"
 step_process_faults() {
 	need_root
 	need_pestle
@@ -187,6 +190,7 @@ step_process_faults() {
 	expect 0 "$pestle" run scenarios/over-http.yaml --seed 1 --out "$tmp/over-http"
 	# This seed has a backlog, stalled uploads and a node replacement.
 	expect 0 "$pestle" run scenarios/neighbours.yaml --seed 34 --out "$tmp/neighbours"
+	expect 0 "$pestle" campaign targets/pestle-files --seeds 40 --out "$tmp/sweep"
 	unsafe_control process
 }
 
@@ -324,7 +328,7 @@ step_compose() {
 step project-faults 'a Compose project: every kind of fault, a campaign, and the data of the original'
 step_project_faults() {
 	check_project correct unsynced no_target faults campaign real_time
-	.ci/check-learning "$pestle" probe plain_http all_faults released
+	.ci/check-learning "$pestle" lost_reply probe plain_http all_faults released
 	need_programs gcc:gcc
 	CGO_ENABLED=1 go build -o "$pestle-linked" ./cmd/pestle # as go install links it
 	.ci/check-project "$pestle-linked" canaries

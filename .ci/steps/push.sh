@@ -66,7 +66,6 @@ step_process() {
 	need_pestle
 	expect 0 "$pestle" run scenarios/leader-kill.yaml --world process --seed 1 --shrink 0 --out "$tmp/leader-kill"
 	expect 0 "$pestle" check "$tmp/leader-kill"
-	expect 0 "$pestle" campaign targets/pestle-files --seeds 40 --out "$tmp/sweep"
 }
 
 step service 'a fault at each step finds the bugs of the example service, and passes the correct one'
@@ -93,11 +92,8 @@ step_docker() {
 	"$pestle" down
 }
 
-step project 'a faulty Compose project, as if on a remote engine, and one that init learns, correct and faulty'
-step_project() {
-	check_project faulty
-	.ci/check-learning "$pestle" lost_reply
-}
+step project 'a faulty Compose project, as if on a remote engine'
+step_project() { check_project faulty; }
 
 step some-defects 'a slice of the table of defects: a broken broker fails the gate, or its hazard is named'
 step_some_defects() {
@@ -127,27 +123,33 @@ need_project_tools() {
 	need_docker_compose
 }
 
-# concurrent_packages prints the packages that start goroutines, also by serving HTTP.
+# concurrent_packages PATHSPEC... prints the packages that start goroutines, also by serving HTTP.
 concurrent_packages() {
-	packages_with '(^|[{;])[[:space:]]*go [[:alnum:]_.(]+[[(]|\.Go\(|\.AfterFunc\(|http\.Server\{' '*.go' ':!*_test.go'
+	packages_with '(^|[{;])[[:space:]]*go [[:alnum:]_.(]+[[(]|\.Go\(|\.AfterFunc\(|http\.Server\{' "$@" ':!*_test.go'
 }
+
+# A race in these folders can lose a message or change a verdict. The step race-rest has the others.
+race_folders=('broker/*.go' 'client/*.go' 'run/*.go')
 
 # The steps from go-nsq on mostly wait.
 prepare race go-nsq
 prepare_race() {
 	export CGO_ENABLED=1 GOTMPDIR=$tmp
-	concurrent_packages | with_less_gc xargs go test -vet off -race -exec true
+	concurrent_packages "${race_folders[@]}" | with_less_gc xargs go test -vet off -race -exec true
 }
 
-step race 'the race detector on every package that starts goroutines'
-step_race() {
+step race "the race detector on the broker, its client and the harness's runs"
+step_race() { detect_races "${race_folders[@]}"; }
+
+# detect_races PATHSPEC... runs the short tests of those packages that start goroutines.
+detect_races() {
 	local failed=0 report
 	need_test_tools
 	# Reports go to files, because a race in a broker that a test kills would not fail that test.
 	# By default, each process waits a second before it exits.
 	export CGO_ENABLED=1 GORACE="log_path=$tmp/logs/race-report atexit_sleep_ms=0"
-	concurrent_packages | with_less_gc xargs go build -race # first, so that no test runs beside a long build
-	concurrent_packages | xargs go test -count 1 -vet off -race -short || failed=1
+	concurrent_packages "$@" | with_less_gc xargs go build -race # first, so that no test runs beside a long build
+	concurrent_packages "$@" | xargs go test -count 1 -vet off -race -short || failed=1
 	for report in "$tmp/logs/race-report".*; do
 		[[ -e $report ]] || continue
 		sed '/^Goroutine /,$d' "$report" # the two accesses of the process's first race
