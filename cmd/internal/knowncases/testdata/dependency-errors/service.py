@@ -58,7 +58,8 @@ while True:
         for entry, fields in entries:
             handle(fields[b"message"])
             r.xack("orders", "billing", entry)
-        start = start if entries else ">"
+        if not entries:  # an instance that has gone may have left an entry pending
+            start = ">" if start == "0" else "0"
     except redis.RedisError:
         start = "0"
         time.sleep(0.2)
