@@ -82,14 +82,3 @@ waiting    for input 3 (6 of up to 65 min)
 		t.Errorf("got\n%swant\n%s", &out, want)
 	}
 }
-
-func TestTheRepeatOfAFindingIsNoSuspicion(t *testing.T) {
-	var out strings.Builder
-	show := newRunDisplay(&out, false)
-	show.dir = "runs/app"
-	show.progress(driver.Progress{Found: &driver.Finding{Fingerprint: "1", Trial: "kill/db"}})
-	show.progress(driver.Progress{Suspected: &driver.Finding{Fingerprint: "no-loss@crash", Trial: "kill/db"}})
-	if strings.Contains(out.String(), "suspected") {
-		t.Errorf("got\n%s", &out)
-	}
-}

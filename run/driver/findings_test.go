@@ -85,3 +85,14 @@ func TestASuspicionIsPickedUpOnceForEachOpenPromise(t *testing.T) {
 		t.Error("a suspicion has failed the run")
 	}
 }
+
+func TestTheExactRepeatOfAFindingHasNoSuspicion(t *testing.T) {
+	l := runnerWith(checker.Verdict{Undecided: []checker.Undecided{{Trial: "kill/1", Class: "crash", Promise: "no-loss", Promised: true}}})
+	l.Plan.Standard.Long.Brief = true
+	if err := l.sink(&history.Event{Ev: history.Note, What: history.NoteAppClosed}); err != nil {
+		t.Fatal(err)
+	}
+	if l.suspected != nil {
+		t.Errorf("got the suspicions %+v", l.suspected)
+	}
+}
