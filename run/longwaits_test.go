@@ -32,6 +32,7 @@ func TestLongWaitsLastAsLongAsTimeIsSkipped(t *testing.T) {
 		"one that gives up in 5 s":       {serviceModel{givesUpAfter: 5 * second, clock: allSkipped}, scenarios.TimeSkipped, "outage/long-idle", givesUp, ""},
 		"its outage is cut short":        {serviceModel{givesUpAfter: 5 * second, clock: neverIdle}, scenarios.TimeSkipped, "outage/long-idle", givesUpSoon, "outage recovery"},
 		"a lease of an hour":             {serviceModel{lease: 60 * minute, clock: allSkipped}, scenarios.TimeSkipped, "kill/store", "", ""},
+		"the same on a busy machine":     {serviceModel{lease: 60 * minute, clock: slowsDown}, scenarios.TimeSkipped, "kill/store", "", ""},
 		"a lease without an end":         {serviceModel{lease: 600 * minute, clock: allSkipped}, scenarios.TimeSkipped, "kill/store", lost, ""},
 		"a lease beside a spinner":       {serviceModel{lease: 60 * minute, clock: neverIdle}, scenarios.TimeSkipped, "kill/store", lost, "drain drain"},
 	} {

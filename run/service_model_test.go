@@ -105,6 +105,7 @@ const (
 	allSkipped
 	neverIdle   // the run has a clock, but some process never sleeps
 	idleAtFirst // only the first seconds are skipped
+	slowsDown   // after 35 minutes, only half of the time is skipped
 )
 
 type leasedInput struct {
@@ -229,6 +230,8 @@ func (s *serviceModel) tick() {
 	switch s.clock {
 	case allSkipped:
 		skipped = s.now
+	case slowsDown:
+		skipped = s.now - max(s.now-35*minute, 0)/2
 	case idleAtFirst:
 		skipped = min(s.now, 5*second)
 	}

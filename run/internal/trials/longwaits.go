@@ -11,6 +11,8 @@ const (
 	// A long wait may take its usual length in real time, and this fraction of the time so far.
 	// With a process that never sleeps, it therefore ends soon after the usual one would.
 	slowestSkipping = 8
+	// In its second half a wait may be slower, because a cut would waste most of what it costs.
+	slowestSkippingNearEnd = 3
 	// rampTime is the least real time that an extension gets, because its first jumps are short.
 	rampTime = 5 * second
 	// backOffAfter is the time in a long outage from which an instance that exits stays down.
@@ -79,7 +81,11 @@ func (w *longWait) affordable() bool {
 	case w.plan.Standard.Long.Brief && !w.isFault():
 		return spent <= exactAllowance
 	}
-	return spent <= w.allowance+(w.world.Now()-w.began)/slowestSkipping
+	waited := w.world.Now() - w.began
+	if waited > w.long/2 {
+		return spent <= w.allowance+waited/slowestSkippingNearEnd
+	}
+	return spent <= w.allowance+waited/slowestSkipping
 }
 
 // isFault reports whether the wait is the length of a fault, and no deadline.
