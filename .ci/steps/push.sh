@@ -128,7 +128,7 @@ concurrent_packages() {
 	packages_with '(^|[{;])[[:space:]]*go [[:alnum:]_.(]+[[(]|\.Go\(|\.AfterFunc\(|http\.Server\{' "$@" ':!*_test.go'
 }
 
-# A race in these folders can lose a message or change a verdict. The step race-rest has the others.
+# Most goroutines run in these folders. The step race-rest has the others.
 race_folders=('broker/*.go' 'client/*.go' 'run/*.go')
 
 # The steps from go-nsq on mostly wait.
