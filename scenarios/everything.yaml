@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=schema.json
 # A swarm test of a cluster of three or five brokers: each seed draws its own mix
-# from all the faults that a cluster must survive. Looks for lost, duplicated or
+# from most faults that a cluster must survive. Looks for lost, duplicated or
 # reordered messages that need several faults at once, such as a leader that is
 # killed while a link is cut and a disk is slow.
 name: everything
-about: Every fault that a cluster must survive; each seed has its own mix.
+about: Most faults that a cluster must survive; each seed has its own mix.
 worlds: [sim, process, docker]
 target:
   kind: pestle
