@@ -13,6 +13,7 @@ workload:
   producers: {count: 2, rate: 20/s, pending: 8}
   payload: 100..1099
   send: {timeout: 1s, tries: 5, backoff: 100ms}
+  defer: {share: 20%, by: 1s..2s} # a backlog for the crashes
   channels:
     - {name: ordered, consumers: 1, in_flight: 1}
     - {name: shared, consumers: 2, in_flight: 10}

@@ -17,6 +17,7 @@ workload:
   producers: {count: 3, rate: 8/s, pending: 8}
   payload: 100..1099
   send: {timeout: 3s, tries: 5, backoff: 100ms}
+  defer: {share: 50%, by: 1s..3s} # a backlog for the crashes
   channels:
     - {name: shared, consumers: 2, in_flight: 8, requeue: 20%, requeue_delay: 0ms..1s}
   msg_timeout: 2s

@@ -8,6 +8,7 @@ workload:
   client: {command: [python3, client.py]}
   producers: {count: 2, rate: 50/s, pending: 4}
   send: {timeout: 400ms, tries: 4, backoff: 50ms}
+  defer: {share: 20%, by: 1s..2s} # a backlog for the kills of the broker
   channels:
     - {name: ordered, consumers: 1, in_flight: 1}
     - {name: shared, consumers: 2, in_flight: 10, requeue: 1%, requeue_delay: 50ms}
