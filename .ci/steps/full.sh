@@ -36,13 +36,24 @@ step_race_ring0() {
 	PESTLE_TEST_FULL=1 go test -count 1 -vet off -race -run '^TestHashes$' ./sim
 }
 
+# search NAME SEEDS runs a campaign of a scenario whose seeds draw their own faults. In a few seeds these
+# meet nothing, so the gate decides: no run may fail, and at most 5 % may be inconclusive.
+search() {
+	local name=$1 seeds=$2 code=0
+	timeout --foreground --kill-after 30 "$run_limit" \
+		"$pestle" campaign "scenarios/$name.yaml" --seeds "$seeds" --from "$PESTLE_CI_SEED" --out "$tmp/$name" </dev/null || code=$?
+	((code == 0 || code == 3)) || return "$code"
+	echo 'targets: [{kind: pestle, seeds: 1, max_inconclusive: 5%, properties: [no-data-loss]}]' >"$tmp/search.yaml"
+	expect 0 "$pestle" gate --policy "$tmp/search.yaml" "$tmp/$name" --out "$tmp/$name-gate"
+}
+
 step campaigns 'simulated campaigns: 200 seeds of hunt, 100 of swarm, 60 of everything, 5 of each other scenario'
 step_campaigns() {
 	local file name run_limit=2400
 	need_pestle
-	expect 0 "$pestle" campaign scenarios/hunt.yaml --seeds 200 --from "$PESTLE_CI_SEED" --out "$tmp/hunt"
-	expect 0 "$pestle" campaign scenarios/swarm.yaml --seeds 100 --from "$PESTLE_CI_SEED" --out "$tmp/swarm"
-	expect 0 "$pestle" campaign scenarios/everything.yaml --seeds 60 --from "$PESTLE_CI_SEED" --out "$tmp/everything"
+	search hunt 200
+	search swarm 100
+	search everything 60
 	for file in scenarios/*.yaml; do
 		name=$(basename "$file" .yaml)
 		case $name in first-light | hunt* | swarm | everything | over-http | discovery | neighbours* | upgrade) continue ;; esac
@@ -212,7 +223,7 @@ step_secured() {
 
 step application 'each example application passes the standard faults, and each of its bugs is found'
 step_application() {
-	local example libraries=$tmp/application-libraries
+	local example libraries=$tmp/application-libraries run_limit=1200
 	need_root
 	need_pestle
 	need_python
