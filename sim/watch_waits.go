@@ -22,6 +22,8 @@ type waitWatch struct {
 	// The last times at which a fault was seen to affect the broker's process or disk, and to keep its
 	// disk full.
 	impairedAt, fullAt int64
+
+	fetchedAt int64 // the last time at which a snapshot was seen to get on
 }
 
 // sighting says since when a wait has had its present progress.
@@ -73,6 +75,9 @@ func (b *broker) excusedUntil(x core.Wait) int64 {
 	if x.NeedsCluster {
 		at = max(at, b.watch.disturbedAt)
 	}
+	if x.NeedsState {
+		at = max(at, b.waits.fetchedAt)
+	}
 	return at
 }
 
@@ -98,6 +103,9 @@ func (b *broker) checkWaits(now int64) {
 func (b *broker) checkWait(now int64, x core.Wait) {
 	since := b.waits.since(now, x)
 	b.waits.seen = append(b.waits.seen, sighting{x, since})
+	if x.IsSnapshot {
+		b.waits.fetchedAt = max(b.waits.fetchedAt, since)
+	}
 	if waited := now - max(since, b.excusedUntil(x)); waited > x.Bound {
 		b.reportViolation(now, &invariant.Breach{Name: invariant.BoundedWaits, Detail: fmt.Sprintf(
 			"%s has waited for %s for %d ms without progress, and no fault explains that", b.name, describeWait(x), waited/millisecond)})

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/broker/core"
 	"pestle/broker/step"
 	"pestle/faults"
 	"pestle/sim/disk"
@@ -51,6 +52,18 @@ func TestBoundOfARequestCountsFromTheEndOfTheFaults(t *testing.T) {
 	w.active = []faults.Fault{{Kind: faults.DiskSlow, Target: "broker-1"}}
 	w.runFor(2 * second)
 	w.active = nil
+	w.runFor(3 * second)
+	wantViolation(t, w, "", "")
+	w.runFor(second)
+	wantViolation(t, w, invariant.BoundedWaits, "forgotten")
+}
+
+func TestBoundOfARequestCountsFromTheLastPartOfASnapshot(t *testing.T) {
+	w := booted(t, small(t))
+	b := w.brokers[0]
+	b.noteRequest(&step.Request{ID: 1 << 30, Kind: step.ReqDelete, Topic: "forgotten"})
+	w.runFor(2 * second)
+	b.checkWait(w.now(), core.Wait{Reason: "a snapshot", IsSnapshot: true})
 	w.runFor(3 * second)
 	wantViolation(t, w, "", "")
 	w.runFor(second)

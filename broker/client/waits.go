@@ -13,7 +13,7 @@ import (
 func (c *Clients) ReportWaits(report func(waits.Wait)) {
 	for d := range c.Deadlines.All {
 		if op, ok := d.What.(*operation); ok && !op.http {
-			report(waits.ForCluster("the outcome of a TCP command", op, uint64(d.At)).In(op.topic))
+			report(waits.ForOutcome("the outcome of a TCP command", op, uint64(d.At)).In(op.topic))
 		}
 	}
 }

@@ -25,7 +25,7 @@ func (c *Consensus) ReportWaits(report func(waits.Wait)) {
 			report(waits.ForRoom("the journal to take a membership change", s))
 		}
 		if s.Incoming != nil {
-			report(waits.ForCluster("the next part of a snapshot", s.Incoming, s.Incoming.progress()))
+			report(waits.ForSnapshot(s.Incoming, s.Incoming.progress()))
 		}
 		for _, r := range s.repairs {
 			report(waits.ForCluster("a copy of an unreadable message", r))

@@ -14,7 +14,7 @@ type Wait = waits.Wait
 
 // RequestWait returns the wait of a request that has no reply yet.
 func RequestWait(r *step.Request) Wait {
-	return waits.ForCluster("the outcome of a request", r).In(r.Topic)
+	return waits.ForOutcome("the outcome of a request", r).In(r.Topic)
 }
 
 // ReportWaits reports what the node is waiting for, apart from its requests. Call it between steps.

@@ -20,10 +20,13 @@ type Wait struct {
 	Where    string // the topic that is concerned; may be empty
 
 	// Bound is the longest time for which Progress may stay the same, in ns. The time counts only
-	// while the node's process and disk work, and while it has what the next two fields name.
+	// while the node's process and disk work, and while it has what the next three fields name.
 	Bound        int64
 	NeedsRoom    bool // the disk is not full
 	NeedsCluster bool // no fault affects any node or link, and every group has a leader
+	NeedsState   bool // no snapshot is arriving, which may take any time as long as it gets on
+
+	IsSnapshot bool // this is the wait for the next part of a snapshot
 }
 
 const (
@@ -55,6 +58,20 @@ func ForRoom(reason string, owner any, progress ...uint64) Wait {
 func ForCluster(reason string, owner any, progress ...uint64) Wait {
 	w := ForRoom(reason, owner, progress...)
 	w.NeedsCluster, w.Bound = true, clusterBound
+	return w
+}
+
+// ForOutcome returns the wait of a client, whose answer comes from the node's own copy of the state.
+func ForOutcome(reason string, owner any, progress ...uint64) Wait {
+	w := ForCluster(reason, owner, progress...)
+	w.NeedsState = true
+	return w
+}
+
+// ForSnapshot returns the wait for the next part of a snapshot.
+func ForSnapshot(owner any, progress uint64) Wait {
+	w := ForCluster("the next part of a snapshot", owner, progress)
+	w.IsSnapshot = true
 	return w
 }
 
