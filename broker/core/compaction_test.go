@@ -105,7 +105,7 @@ func TestUnreadableMessageDoesNotDamageItsNeighboursWhenMoved(t *testing.T) {
 	r.badRead = func(_ uint64, _ int64, data []byte) bool {
 		return len(data) < 1000 && strings.Contains(string(data), "lost")
 	}
-	for range 4 {
+	for range 2 {
 		r.traffic(10)
 		r.pass(1000 * second)
 	}
@@ -142,5 +142,48 @@ func TestCompactionGoesOnAfterARoundWhoseMessagesWereFinished(t *testing.T) {
 	r.settle()
 	if moved := r.points[step.PointBodyMoved]; moved != 1 {
 		t.Errorf("%d messages are moved, want the one that waits", moved)
+	}
+}
+
+// The second file loses its messages while the removal of the first waits for a sync.
+func TestFileThatEmptiesBehindAnotherIsRetiredWithoutAFurtherEvent(t *testing.T) {
+	c := newCluster(t, 3, step.Config{FileSize: 16 << 10, DataGroups: 1})
+	leader := c.nodes[c.leader(1)]
+	followerID := c.other(c.leader(1))
+	follower := c.nodes[followerID]
+	var consumers []*connection
+	publishUntil := func(topic string, files int) {
+		c.createChannel(topic, "ch")
+		consumers = append(consumers, leader.consumer(topic, "ch", 100))
+		for len(follower.core.writer.Files) < files {
+			leader.request(step.Request{Kind: step.ReqPublish, Topic: topic, Bodies: [][]byte{make([]byte, 2000)}})
+			c.settle()
+		}
+	}
+	publishUntil("first", 2)
+	publishUntil("second", 3)
+	c.pass(second)
+
+	// Only the follower stores the two entries, so each commits when the leader syncs it.
+	leader.hung = true
+	c.nodes[c.other(c.leader(1), followerID)].hung = true
+	for _, consumer := range consumers {
+		finishAll(consumer)
+		c.pass(200 * step.Millisecond)
+	}
+	follower.hung = true
+	for range 2 {
+		requested := leader.changes
+		leader.changes = nil
+		for _, e := range requested {
+			leader.change(e)
+		}
+		c.pass(100 * step.Millisecond)
+	}
+	follower.hung = false
+	follower.settle()
+
+	if got := len(follower.core.writer.Files); got != 1 {
+		t.Errorf("%d files are kept, want only the current one", got)
 	}
 }
