@@ -6,6 +6,7 @@ import (
 	"pestle/checker"
 	"pestle/history/random"
 	"pestle/internal/appnote"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 )
 
@@ -63,6 +64,7 @@ func hiddenFailures(t *testing.T, seed uint64, edition int) (names []string) {
 }
 
 func TestAFaultThatFailsAloneFailsInTheWholeRun(t *testing.T) {
+	testsize.Large(t)
 	for seed := range uint64(generatedServices) {
 		if hidden := hiddenFailures(t, seed, latest().Edition); hidden != nil {
 			t.Errorf("seed %d: the whole run hides the failures of %q", seed, hidden)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pestle/history"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 )
 
@@ -17,6 +18,7 @@ func withLongWaits(time, only string) *scenarios.Standard {
 }
 
 func TestLongWaitsLastAsLongAsTimeIsSkipped(t *testing.T) {
+	testsize.Large(t)
 	const givesUp = "application-stopped-working: the application stops working after an outage of the broker (stop, 15m) while the application is idle"
 	const givesUpSoon = "application-stopped-working: the application stops working after an outage of the broker (stop, 17s) while the application is idle"
 	const lost = "input-without-effect: a crash before the store loses"

@@ -7,6 +7,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/gap"
+	"pestle/internal/testsize"
 )
 
 // plansInDocker returns the first plans of a built-in scenario in the docker world.
@@ -47,6 +48,7 @@ func valuesIn(plans []Plan, setting string) (values []string) {
 }
 
 func TestGeneralScenariosRunInDocker(t *testing.T) {
+	testsize.Large(t)
 	for _, name := range strings.Fields("kafka kafka-alone nats nats-alone rabbitmq rabbitmq-classic redis nsq activemq") {
 		for _, settings := range [][]string{nil, {"target.image=ours"}, {"target.image=ours", "compose.allow=power-loss", "avoid=all", "restore=all"}} {
 			t.Run(name+" "+strings.Join(settings, " "), func(t *testing.T) {

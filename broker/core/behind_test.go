@@ -12,7 +12,7 @@ import (
 )
 
 func TestSnapshotOnASlowLinkDisturbsNobody(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	for _, rate := range []int64{1 << 20, 3 << 20} {
 		t.Run(fmt.Sprint(rate>>20, " MiB a second"), func(t *testing.T) {
 			c := newCluster(t, 3, step.Config{FileSize: 16 << 20, LogBytes: 1 << 20, DataGroups: 3})

@@ -66,7 +66,7 @@ func overloadCluster(t *testing.T, rate int64) *slowLinks {
 }
 
 func TestOverloadIsRefusedAsBusy(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	const size, seconds = 16 << 10, 20
 	for _, x := range []struct {
 		name             string

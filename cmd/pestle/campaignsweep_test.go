@@ -11,7 +11,7 @@ import (
 )
 
 func TestSweepCatchesOnlyABrokerThatAcknowledgesBeforeItWrites(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	for durability, want := range map[string]string{
 		"fsync":  "8 passed, ",
 		"memory": "Pestle loses acknowledged messages",
