@@ -105,7 +105,7 @@ func TestUnreadableMessageDoesNotDamageItsNeighboursWhenMoved(t *testing.T) {
 	r.badRead = func(_ uint64, _ int64, data []byte) bool {
 		return len(data) < 1000 && strings.Contains(string(data), "lost")
 	}
-	for range 2 {
+	for range 4 {
 		r.traffic(10)
 		r.pass(1000 * second)
 	}
