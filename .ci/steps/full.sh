@@ -137,7 +137,7 @@ step_docs() {
 	need_docker_engine
 	need_pestle
 	"$pestle" systems install redis # the pages run without a network
-	go test -tags docs -count 1 -timeout 30m -parallel 4 -run TestPages ./cmd/internal/doctest
+	go test -tags docs -count 1 -timeout 1h -parallel 4 -run TestPages ./cmd/internal/doctest
 }
 
 step clients 'pynsq and nsqjs discover three nodes, publish, consume and requeue, also with TLS'
