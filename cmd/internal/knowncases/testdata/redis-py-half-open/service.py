@@ -10,16 +10,22 @@ import time
 import redis
 
 
+def reclaim(r):
+    while r.rpoplpush("orders:working", "orders"):
+        pass
+
+
 def work(r):
     while True:
         try:
-            while r.rpoplpush("orders:working", "orders"):
-                pass
+            reclaim(r)
             while True:
                 if order := r.brpoplpush("orders", "orders:working", timeout=5):
                     with open(os.environ["EFFECTS"], "ab") as effects:
                         effects.write(order + b"\n")
                     r.lrem("orders:working", 1, order)
+                else:
+                    reclaim(r)  # another instance may have been stopped with an order
         except redis.RedisError as error:
             print("reconnecting after", repr(error), flush=True)
             time.sleep(0.5)
