@@ -15,14 +15,25 @@ import (
 // idleHost is a container host that reports faults as injected but does nothing.
 type idleHost struct {
 	driver.Host
-	spared sync.Map // names of the processes whose next signal is dropped
+	spared sync.Map // the sentSignals that are dropped, each once
+}
+
+type sentSignal struct {
+	process string
+	signal  syscall.Signal
 }
 
 func (h *idleHost) Signal(process string, s syscall.Signal) error {
-	if _, spared := h.spared.LoadAndDelete(process); spared {
+	if _, spared := h.spared.LoadAndDelete(sentSignal{process, s}); spared {
 		return nil
 	}
 	return h.Host.Signal(process, s)
+}
+
+// signalsOf has the signals with which a fault is injected. A process that ignores a stop is killed.
+var signalsOf = map[faults.Kind][]syscall.Signal{
+	faults.Kill: {syscall.SIGKILL}, faults.Wipe: {syscall.SIGKILL}, faults.Replace: {syscall.SIGKILL},
+	faults.Stop: {syscall.SIGTERM, syscall.SIGKILL}, faults.Pause: {syscall.SIGSTOP},
 }
 
 // An injected fault that has no effect must not count as tested, and the verdict must say
@@ -51,8 +62,8 @@ func TestIneffectiveFaultsAreNotCoverageInContainers(t *testing.T) {
 		kinds = append(kinds, f.Kind)
 		if target := apart[f.Kind]; target != "" {
 			f.Target = target
-			if f.Kind != faults.OutOfMemory && f.Kind != faults.PowerLoss { // these two kinds do not use Host.Signal
-				host.spared.Store(target, true)
+			for _, s := range signalsOf[f.Kind] {
+				host.spared.Store(sentSignal{target, s}, true)
 			}
 		}
 		if spec, _ := faults.Find(f.Kind); f.Kind != faults.Pause {

@@ -16,7 +16,7 @@ func processRows() []Row {
 			Seen:  killed,
 		},
 		{
-			Fault: faults.Fault{Kind: faults.OutOfMemory, Target: one, For: second},
+			Fault: faults.Fault{Kind: faults.OutOfMemory, Target: one, For: 4 * second}, // the engine may report the death seconds late
 			Says:  "the broker is gone at once, its clients are told; nothing is acknowledged until it is back",
 			Rest:  4 * second, // this fault starts late, because the Docker engine is slow
 			Seen:  killed,
