@@ -427,7 +427,7 @@ step_systems() {
 run_starter() {
 	local kind=$1 run_limit=1200
 	(cd "$tmp" && "$pestle" init "$kind")
-	printf 'targets:\n  - {kind: %s, seeds: 1, hazards: all}\n' "$kind" >"$tmp/$kind-gate.yaml"
+	printf 'targets:\n  - {kind: %s, seeds: 1, hazards: all, properties: [no-data-loss]}\n' "$kind" >"$tmp/$kind-gate.yaml"
 	expect 0 "$pestle" campaign "$tmp/$kind.yaml" --world process --seeds 2 --out "$tmp/starter-$kind"
 	expect 0 "$pestle" gate --policy "$tmp/$kind-gate.yaml" "$tmp/starter-$kind" --out "$tmp/starter-$kind-gate"
 }
