@@ -40,7 +40,7 @@ step_compat() {
 	if [[ $(git rev-parse --is-shallow-repository) == true ]]; then
 		echo 'This clone is shallow, so rolling upgrades from releases that it lacks are skipped; run git fetch --unshallow.'
 	fi
-	go test -count 1 -timeout 15m ./cmd/internal/compat -compat
+	go test -count 1 -timeout "${compat_limit:-15m}" ./cmd/internal/compat -compat
 }
 
 step go-nsq "the go-nsq client's own test suite against the broker"
