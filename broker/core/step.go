@@ -93,7 +93,9 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 		c.consensus.HandInAll(fx)
 		released := !c.consensus.Pending() && c.consensus.Write(now, fx) // While Raft has more output, delay the write so that more entries share the sync.
 		wantedFile := c.writer.WantsFile
-		moved = c.writer.Retire(fx) || moved
+		files := len(c.writer.Files)
+		c.writer.Retire(fx)
+		moved = moved || len(c.writer.Files) < files // The next file may be empty too.
 		c.writer.Compact(fx)
 		moved = moved || c.writer.WantsFile && !wantedFile // The next round ends the file.
 		moved = c.clients.HangUpRefused(now, fx) || moved

@@ -126,13 +126,11 @@ func (w *Writer) Close(now step.Time, fx *step.Effects) {
 // be recovered without them: the following file's checkpoint must be durable, and so must
 // the commit of the entries that finished their last messages. The newest retired file is
 // kept for recycling, since keeping an older one would leave a gap in the file numbers.
-// Retire reports whether it has dropped a file. The next one may then be Freeable.
-func (w *Writer) Retire(fx *step.Effects) (dropped bool) {
+func (w *Writer) Retire(fx *step.Effects) {
 	for len(w.Files) > 1 && w.Files[0].Live == 0 && w.Files[0].noted {
 		if w.durable.File < w.Files[1].Seq || w.durableBatch < w.Files[0].freed {
-			break
+			return
 		}
-		dropped = true
 		w.dropRecyclable(fx)
 		w.recyclable, w.Files = w.Files[0], w.Files[1:]
 		if !w.canRecycle(w.recyclable) {
@@ -140,7 +138,6 @@ func (w *Writer) Retire(fx *step.Effects) (dropped bool) {
 		}
 		w.recycleNext(fx)
 	}
-	return dropped
 }
 
 // canRecycle reports whether an obsolete journal file has about the right size to be reused
