@@ -80,7 +80,8 @@ func (g *evaluator) checkControl(k Control, of []part) {
 			"%s, but not clearly more often than without the unsafe configuration: there, %s occurred in %d of %s", text, expected[0].fingerprint, usual.K, format.Counted(usual.N, "run"))
 	case len(other) > 0:
 		g.addResult(ruleControl, reports.Failed, k.At, k.subject(),
-			"add a fault that makes the unsafe configuration violate "+wanted+" to the scenario, and run it and its control again",
+			"if the unsafe configuration causes that failure, name it in the control instead; "+
+				"otherwise add a fault that makes it violate "+wanted+" to the scenario, and run the scenario and its control again",
 			"%s; the control failed for another reason, %s: %s (%s)", text, other[0].property, other[0].cause, other[0].fingerprint)
 	default:
 		g.addResult(ruleControl, reports.Failed, k.At, k.subject(),
