@@ -121,7 +121,8 @@ type fleet struct {
 	recordsOnly bool
 
 	ledger
-	reused   int64 // results of earlier commands that are kept
+	reused   int64        // results of earlier commands that are kept
+	repeats  map[run]bool // runs whose earlier result this command has yet to replace
 	began    time.Time
 	elapsed  time.Duration // time spent running seeds
 	progress Progress
@@ -311,6 +312,7 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 	if err := removeSummary(f.Dir); err != nil {
 		return err
 	}
+	f.repeats = f.provisionalRuns()
 	f.publishStatus()
 	outlook, err := f.preflight()
 	if err != nil {
@@ -434,6 +436,7 @@ func (f *fleet) addRecord(r result.Record) {
 		return
 	}
 	f.progress.Done = int64(len(f.records))
+	delete(f.repeats, runOf(r))
 	if r.Outcome != reports.Failed {
 		return
 	}
@@ -468,9 +471,10 @@ func (f *fleet) reproduce(scenario int, seed uint64) string {
 func (f *fleet) show(doing, detail string) {
 	f.progress.Elapsed, f.progress.Doing, f.progress.Detail = time.Since(f.began), doing, detail
 	p := &f.progress
-	p.Running, p.Left = f.capacity.active(), f.pace.left(p.Total-p.Done, p.Elapsed)
+	done := p.Done - int64(len(f.repeats))
+	p.Running, p.Left = f.capacity.active(), f.pace.left(p.Total-done, p.Elapsed)
 	if p.Running > 1 {
-		p.Left = min(p.Left, f.pace.oneRun*time.Duration(p.Total-p.Done)/time.Duration(p.Running))
+		p.Left = min(p.Left, f.pace.oneRun*time.Duration(p.Total-done)/time.Duration(p.Running))
 	}
 	if f.Budget > 0 {
 		p.Left = min(p.Left, max(0, f.Budget-p.Elapsed))
@@ -482,7 +486,9 @@ func (f *fleet) show(doing, detail string) {
 	if p.Failed >= f.regroupAt { // grouping reads every record, so a large campaign does it less often
 		p.Findings, f.regroupAt = len(result.File(f.records)), p.Failed+1+p.Failed/50
 	}
-	f.Progress(*p)
+	shown := *p
+	shown.Done = done
+	f.Progress(shown)
 }
 
 func (f *fleet) summarize() result.Campaign {

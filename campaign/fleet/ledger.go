@@ -64,6 +64,17 @@ func (l *ledger) isFinal(at run) bool {
 	return known && l.records[i].Final()
 }
 
+// provisionalRuns returns the runs that have a result which resuming replaces.
+func (l *ledger) provisionalRuns() map[run]bool {
+	provisional := map[run]bool{}
+	for at := range l.runs {
+		if !l.isFinal(at) {
+			provisional[at] = true
+		}
+	}
+	return provisional
+}
+
 // finalRuns returns the number of results that resuming keeps.
 func (l *ledger) finalRuns() (n int64) {
 	for i := range l.records {

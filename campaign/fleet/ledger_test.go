@@ -70,6 +70,28 @@ func TestResumingRepeatsAHarnessErrorAndListsIt(t *testing.T) {
 	}
 }
 
+func TestProgressDoesNotCountARunThatWillBeRepeated(t *testing.T) {
+	o := options(t, tiny, 3)
+	f, err := newFleet(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := range uint64(3) {
+		if err := f.save(result.Record{Scenario: "tiny", Seed: seed + 1, Outcome: reports.HarnessError}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := f.results.close(); err != nil {
+		t.Fatal(err)
+	}
+	shown := map[int64]bool{}
+	o.Progress = func(p Progress) { shown[p.Done] = true }
+	carryOut(t, o)
+	if !shown[1] || !shown[2] || !shown[3] {
+		t.Errorf("the progress counted %v finished runs, want 1, 2 and 3", shown)
+	}
+}
+
 func TestMergingKeepsAFailureFromAnEarlierUseOfADirectory(t *testing.T) {
 	first, second := options(t, tiny, 1), options(t, tiny, 1)
 	second.From = 2
