@@ -131,6 +131,9 @@ func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 	default:
 		fmt.Fprintln(out, "\nTests with --world docker run here, and this engine lacks none of their faults.")
 	}
+	if failed == nil && d.NoCompose != "" {
+		fmt.Fprintf(out, "A test of an image or a Compose project cannot run: %s.\n", d.NoCompose)
+	}
 }
 
 func yesNo(yes bool) string {

@@ -25,6 +25,9 @@ import (
 // commandVariable names the Compose command, if it is not on PATH.
 const commandVariable = "PESTLE_COMPOSE"
 
+// ErrNoCompose means that no usable Compose is installed.
+var ErrNoCompose = errors.New("this needs Docker Compose 2 or later")
+
 // Command is an installed Compose.
 type Command struct {
 	Words   []string
@@ -51,7 +54,7 @@ func FindCommand(ctx context.Context) (Command, error) {
 	if ctx.Err() != nil {
 		return Command{}, ctx.Err()
 	}
-	return Command{}, fmt.Errorf("this needs Docker Compose 2 or later, but %s; install it (https://docs.docker.com/compose/install/), or set %s to its path", found, commandVariable)
+	return Command{}, fmt.Errorf("%w, but %s; install it (https://docs.docker.com/compose/install/), or set %s to its path", ErrNoCompose, found, commandVariable)
 }
 
 // run returns the command's standard output. Its error quotes the end of the output.
