@@ -105,7 +105,7 @@ step_fuzz() {
 
 step client-contract "the client libraries' contract with new seeds: Go under the race detector, and the oldest and newest Python"
 step_client_contract() {
-	local version
+	local version run_limit=900
 	need_pestle
 	need_programs gcc:gcc setpriv:util-linux
 	CGO_ENABLED=1 go test -count 1 -vet off -race ./client -run TestContract -seed "$PESTLE_CI_SEED" -seeds 500
