@@ -173,6 +173,9 @@ func (o options) runCell(ctx context.Context, c cell, p *programs) error {
 		return fmt.Errorf("%s: %w; see %s", c, err, log)
 	}
 	got, why := c.judge(r.observation)
+	if r.Seed != o.seed {
+		why += fmt.Sprintf(" (seed %d was inconclusive)", o.seed)
+	}
 	fmt.Printf(line, c, got, fmt.Sprintf("%3.0f s, %3.0f CPU-s  %s", time.Since(began).Seconds(), r.CPU.Seconds(), why))
 	if !got.isRight() {
 		return fmt.Errorf("%s: %w: %s; see %s", c, errWrong, why, log)
