@@ -138,7 +138,7 @@ type Fault struct {
 	Then    string `json:"then,omitempty"`    // what to do after an upgrade or similar procedure: ThenRollback, ThenFinalize, ThenReplace or ""
 	Version string `json:"version,omitempty"` // release of a third-party system that an upgrade starts; "" means the newest installed
 
-	Action   string `json:"action,omitempty"` // for Topics and FileDamage, a value such as ActionCreate; for Admin, the name of the system's action
+	Action   string `json:"action,omitempty"` // for Topics, FileDamage and FsyncError, a value such as ActionCreate; for Admin, the name of the system's action
 	Argument string `json:"value,omitempty"`  // argument of the system's action
 	Names    string `json:"names,omitempty"`  // for Topics: NamesReused, NamesColliding or ""
 	Topic    string `json:"topic,omitempty"`  // for Reassign: TopicWorkload, TopicInternal or ""

@@ -47,6 +47,8 @@ func (s Spec) Choices(param string) []string {
 		return []string{ActionCreate, ActionDelete, ActionRecreate}
 	case param == "action" && s.Kind == FileDamage:
 		return []string{ActionFlip, ActionZero, ActionTruncate, ActionDelete}
+	case param == "action" && s.Kind == FsyncError:
+		return []string{ActionFilesOnly}
 	case param == "model":
 		return []string{ModelPOSIX, ModelUntorn, ModelTotal}
 	case param == "names":

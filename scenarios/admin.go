@@ -19,7 +19,7 @@ import (
 func adminKeys() []form.Key {
 	return []form.Key{
 		{Path: "faults[].version", Shape: form.Text, Hi: maxVersion, About: "For the upgrade fault on a system that pestle systems install can download, the release that the brokers are restarted with. The default is the newest installed release. Before the upgrade, the brokers run target.version."},
-		{Path: "faults[].action", Shape: form.Slug, About: "For the topics fault: create, delete or recreate (the default). For the admin fault: the name of one of the system's actions, which pestle systems capabilities lists. For the file-damage fault: flip (the default), zero, truncate or delete."},
+		{Path: "faults[].action", Shape: form.Slug, About: "For the topics fault: create, delete or recreate (the default). For the admin fault: the name of one of the system's actions, which pestle systems capabilities lists. For the file-damage fault: flip (the default), zero, truncate or delete. For the fsync-error fault: files-only."},
 		{Path: "faults[].value", Shape: form.Text, Hi: faults.MaxWord, About: "For the admin fault, the argument of an action that takes one."},
 		{Path: "faults[].names", Shape: form.Choice, Choices: []string{faults.NamesReused, faults.NamesColliding}, About: "For the topics fault, whether a re-created topic gets the old one's name (reused, the default) or a name that the system may confuse with it (colliding)."},
 		{Path: "faults[].topic", Shape: form.Choice, Choices: []string{faults.TopicWorkload, faults.TopicInternal}, About: "For the reassign fault, whether the workload's topic (the default) or the system's internal topics are moved."},

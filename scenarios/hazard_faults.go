@@ -265,8 +265,10 @@ func (w *hazardWriter) addDiskFaults() {
 		syncsFail := blow{keys: "kind: fsync-error, count: 1000" + failing}
 		// While no sync succeeds, whatever is acknowledged before its sync is certain to be lost.
 		w.addEpisode("disk", syncsFail, blow{blackout, errorsFor - 500*millisecond})
-		// Afterwards, a broker may trust a later sync.
-		w.addEpisode("disk", syncsFail, blow{blackout, errorsFor + 500*millisecond})
+		// Afterwards, a broker may trust a later sync. One that exits at the failed sync of a directory
+		// would never get that far.
+		fileSyncsFail := blow{keys: syncsFail.keys + ", action: " + faults.ActionFilesOnly}
+		w.addEpisode("disk", fileSyncsFail, blow{blackout, errorsFor + 500*millisecond})
 	}
 }
 

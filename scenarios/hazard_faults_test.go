@@ -94,6 +94,18 @@ func TestEverySystemAndSizeHasHazardFaults(t *testing.T) {
 	}
 }
 
+func TestHazardsFailSyncsWithAndWithoutDirectories(t *testing.T) {
+	var actions []string
+	for _, f := range hazardPlan(t, "", WorldProcess, true).Faults {
+		if f.Kind == faults.FsyncError {
+			actions = append(actions, f.Action)
+		}
+	}
+	if want := []string{"", faults.ActionFilesOnly}; !slices.Equal(actions, want) {
+		t.Errorf("the actions of fsync-error are %q, want %q", actions, want)
+	}
+}
+
 func TestALackOfRootBlocksTheGate(t *testing.T) {
 	plan := hazardPlan(t, "", WorldProcess, false)
 	if len(plan.Omissions) != 1 || !plan.Omissions[0].Gap().Replaced {

@@ -75,6 +75,9 @@ func check(f faults.Fault) error {
 		return fmt.Errorf("inject %s: the fault number (ref) is %d; faults are numbered from 1", f.Kind, f.Ref)
 	}
 	for _, p := range spec.Params {
+		if p.Unit == faults.NoNumber {
+			continue
+		}
 		if v := f.Value(p.Name); v < p.Min || v > p.Max {
 			return fmt.Errorf("inject %s: %s is %d; it must be between %d and %d", f.Kind, p.Name, v, p.Min, p.Max)
 		}

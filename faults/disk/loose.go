@@ -168,6 +168,9 @@ func (l *Loose) FailsOpen() bool {
 func (l *Loose) FailsDirectorySync() bool {
 	l.lock()
 	defer l.mu.Unlock()
+	if f := l.faults[faults.FsyncError]; f != nil && f.Action == faults.ActionFilesOnly {
+		return false
+	}
 	return l.shouldInject(faults.FsyncError)
 }
 

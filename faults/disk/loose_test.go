@@ -80,3 +80,26 @@ func BenchmarkChange(b *testing.B) {
 		})
 	}
 }
+
+func TestFilesOnlyKeepsTheFailedSyncForAFile(t *testing.T) {
+	loose := NewLoose()
+	created, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, _, err := loose.Open(created)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, written := file.WriteAt([]byte("message"), 0)
+	imposed := loose.Impose(faults.Fault{Ref: 1, Kind: faults.FsyncError, Count: 1, Action: faults.ActionFilesOnly}, 1)
+	if err := errors.Join(written, imposed); err != nil {
+		t.Fatal(err)
+	}
+	if loose.FailsDirectorySync() {
+		t.Error("the sync of a directory fails")
+	}
+	if file.Sync() == nil {
+		t.Error("the sync of the file succeeds")
+	}
+}
