@@ -13,6 +13,7 @@ type action struct {
 	spec     faults.Spec
 	on       *process
 	since    int64  // when the host was asked to inject or heal the fault, not counting machine stalls
+	withheld bool   // the fault is a stop that the host has not been asked for yet; see mayMissStop
 	began    int64  // when the fault was injected; unset (never) until then
 	healing  bool   // the host was asked to heal the fault
 	healed   bool   // the host has healed the fault
@@ -152,16 +153,26 @@ func (m *Machine) inject(f faults.Fault) {
 		m.scheduler.Missed(f.Ref, m.planTime(m.now), faults.ReasonTooManyAway)
 		return
 	}
-	if a.spec.Ends {
-		by := Killed
-		if f.Kind == faults.Stop {
-			by = InOrder
-		}
-		p.expect(by, m.activeTime())
-	}
 	p.hindered = p.hindered || f.FailsCall()
 	m.actions = append(m.actions, a)
-	m.do(Effect{Kind: Impose, Fault: f})
+	a.withheld = m.mayMissStop(f, p)
+	if a.withheld {
+		m.releaseStop(p) // sets the deadline of the wait
+		return
+	}
+	m.impose(a)
+}
+
+// impose tells the host to inject an active fault now.
+func (m *Machine) impose(a *action) {
+	if a.spec.Ends {
+		by := Killed
+		if a.fault.Kind == faults.Stop {
+			by = InOrder
+		}
+		a.on.expect(by, m.activeTime())
+	}
+	m.do(Effect{Kind: Impose, Fault: a.fault})
 }
 
 // advanceFault moves an active fault to its next state and reports whether the fault is

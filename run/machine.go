@@ -31,7 +31,7 @@ type Config struct {
 	// which the checker allows more time for a recovery.
 	RealTime bool
 	// SlowStarts is true if a process takes much longer to start than the plan allows for, as a
-	// container does. A timed fault then waits until some broker serves.
+	// container does. A timed fault then waits until some broker serves, and a stop until its target is ready.
 	SlowStarts bool
 	// StartsAfter lists, by process, the processes that must be ready before its first start. If it is
 	// nil, the programs of an application start one after another.
@@ -430,6 +430,7 @@ func (m *Machine) advance() {
 		if m.Over() {
 			return
 		}
+		m.releaseStop(p)
 		m.supervise(p)
 	}
 	m.startDueConsumers()

@@ -1,0 +1,56 @@
+package run
+
+import (
+	"testing"
+
+	"pestle/faults"
+	"pestle/history"
+)
+
+// stoppedWhileStarting returns a run whose producer has been restarting since 1,010 ms. A stop of the
+// producer is due at 2,000 ms.
+func stoppedWhileStarting(t *testing.T, inContainers bool) *Machine {
+	t.Helper()
+	plan := planOf(at(1000, faults.Kill, "producer-1", 0), at(2000, faults.Stop, "producer-1", 0))
+	plan.Phases.Chaos = minute
+	m := bootedWith(t, Config{Plan: plan, SlowStarts: inContainers})
+	play(t, m, []script{{1000, "-", "impose kill"}, {1010, "exited producer-1 killed", "start producer-1"}})
+	return m
+}
+
+func TestAStopReachesAStartingProcessOutsideContainers(t *testing.T) {
+	play(t, stoppedWhileStarting(t, false), []script{{2000, "-", "impose stop"}})
+}
+
+func TestAStopWaitsUntilAContainerIsReady(t *testing.T) {
+	play(t, stoppedWhileStarting(t, true), []script{{2000, "-", ""}, {3000, "began producer-1", "impose stop"}})
+}
+
+func TestAStopDoesNotWaitLongForAContainer(t *testing.T) {
+	play(t, stoppedWhileStarting(t, true), []script{{11_900, "-", ""}, {12_000, "-", "impose stop"}})
+}
+
+func TestAContainerThatIgnoresAWithheldStopStillFails(t *testing.T) {
+	plan := planOf(at(1000, faults.Kill, "broker-1", 0), at(2000, faults.Stop, "broker-1", 0))
+	plan.Phases.Chaos = minute
+	m := bootedWith(t, Config{Plan: plan, SlowStarts: true})
+	play(t, m, []script{
+		{1000, "-", "impose kill"},
+		{1010, "exited broker-1 killed", "restarted broker-1, start broker-1"},
+		{3000, "ready broker-1", "ready broker-1, impose stop"},
+		{22_900, "-", ""},
+		{23_000, "-", history.NoteAbsent + " broker-1, kill broker-1"},
+	})
+}
+
+func TestABrokerThatCrashesBeforeAWithheldStopIsRestarted(t *testing.T) {
+	plan := planOf(at(1000, faults.Kill, "broker-1", 0), at(2000, faults.Stop, "broker-1", 0))
+	m := bootedWith(t, Config{Plan: plan, SlowStarts: true})
+	play(t, m, []script{
+		{1000, "-", "impose kill"},
+		{1010, "exited broker-1 killed", "restarted broker-1, start broker-1"},
+		{2500, "exited broker-1 crashed", "crashed broker-1"},
+		{2600, "-", "restarted broker-1, start broker-1"},
+		{3000, "ready broker-1", "ready broker-1"},
+	})
+}
