@@ -155,12 +155,10 @@ func (m *Machine) inject(f faults.Fault) {
 	}
 	p.hindered = p.hindered || f.FailsCall()
 	m.actions = append(m.actions, a)
-	a.withheld = m.mayMissStop(f, p)
-	if a.withheld {
-		m.releaseStop(p) // sets the deadline of the wait
-		return
+	a.withheld = f.Kind == faults.Stop && m.mayMissStop(p)
+	if !a.withheld {
+		m.impose(a)
 	}
-	m.impose(a)
 }
 
 // impose tells the host to inject an active fault now.
@@ -297,6 +295,11 @@ func (m *Machine) giveUp(a *action, why faults.Reason) {
 	if a.exitedAt != never && !a.on.running && !a.on.retired { // it exited by itself, and the fault was going to restart it
 		a.on.restartAt = m.now + minRestart
 	}
+	m.drop(a, why)
+}
+
+// drop removes an active fault, and records it as missed.
+func (m *Machine) drop(a *action, why faults.Reason) {
 	m.actions = slices.DeleteFunc(m.actions, func(other *action) bool { return other == a })
 	if !m.isStep(a) {
 		m.scheduler.Missed(a.fault.Ref, m.planTime(m.now), why)
@@ -345,7 +348,7 @@ func (m *Machine) variantOf(f faults.Fault, edge string) string {
 // terminatingFault returns the active fault that ended p or is about to end it, or nil.
 func (m *Machine) terminatingFault(p *process) *action {
 	for _, a := range m.actions {
-		if a.on == p && a.spec.Ends {
+		if a.on == p && a.spec.Ends && !a.withheld {
 			return a
 		}
 	}

@@ -160,11 +160,11 @@ func (m *Machine) mayStep(o *operation) bool {
 }
 
 // holdBackQuiet postpones the rest of the plan if a fault-free window is due while a step
-// of an operator procedure is still in progress, or see delaysQuiet. The window then keeps its
-// full length.
+// of an operator procedure is still in progress, or a stop is withheld, or see delaysQuiet. The window
+// then keeps its full length.
 func (m *Machine) holdBackQuiet() {
 	for _, w := range m.plan.Phases.Quiet {
-		if t := m.now - m.chaosBegan; t >= w.From && t < w.To && (m.stepping() || m.delaysQuiet()) {
+		if t := m.now - m.chaosBegan; t >= w.From && t < w.To && (m.stepping() || m.withholdsStop() || m.delaysQuiet()) {
 			m.chaosBegan = m.now + holdBack - w.From
 		}
 	}
@@ -323,7 +323,7 @@ func (m *Machine) startStep(o *operation, s *step) bool {
 	case s.change == runTask, s.change == waitFor:
 		return m.startTaskStep(o, s)
 	case s.retire:
-		if m.underFault(s.on) {
+		if m.underFault(s.on) || m.mayMissStop(s.on) {
 			return false
 		}
 		if s.on.retired, s.on.restartAt = true, never; s.on.running {

@@ -19,6 +19,7 @@ type process struct {
 	asked        bool  // the process is being stopped or killed on purpose
 	by           End   // how the process is expected to exit, if it is being stopped or killed on purpose
 	since        int64 // when the current start or stop timeout began, not counting machine stalls; faults reset it
+	startedAt    int64 // when the latest start began, not counting machine stalls
 	restartAt    int64 // when the supervisor restarts the process, or never
 	failures     int   // consecutive starts that ended in an exit before the process was ready
 	overdue      bool  // the host has reported that the latest start took too long
@@ -69,6 +70,7 @@ func (m *Machine) process(name string) *process {
 // start starts or restarts p.
 func (m *Machine) start(p *process) {
 	p.incarnations++
+	p.startedAt = m.activeTime()
 	p.running, p.ready, p.asked, p.restartAt, p.since = true, false, false, never, m.activeTime()
 	if p.incarnations > 1 && p.Role == faults.Broker && !p.rebooting { // a cluster that never formed has nothing to recover
 		m.note(history.NoteRestarted, p, "")
