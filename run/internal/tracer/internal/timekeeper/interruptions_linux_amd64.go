@@ -9,10 +9,22 @@ import (
 // hidesFirstArgument says whether the result of a call overwrites its first argument.
 const hidesFirstArgument = false
 
-// callEntry is empty, because the registers say all about an interrupted call.
-type callEntry struct{}
+// restartWithoutHandler is the kernel's error for a call that starts again unless a handler runs first.
+const restartWithoutHandler = 514
+
+// callEntry is the latest call of a thread that the keeper has repeated. The registers say all about
+// an interrupted call, except that such a one had failed.
+type callEntry struct {
+	number   int64
+	args     Arguments
+	repeated bool
+}
 
 func newCallEntry(int64, Arguments) callEntry { return callEntry{} }
+
+func repeatedEntry(call interruption) callEntry {
+	return callEntry{number: call.number, args: call.args, repeated: true}
+}
 
 // findInterruption returns the call of a stopped thread, and reports whether it has been cut short.
 func (th *thread) findInterruption(Stop) (call interruption, cutShort bool) {
@@ -20,8 +32,10 @@ func (th *thread) findInterruption(Stop) (call interruption, cutShort bool) {
 	errno := unix.Errno(-regs.Rax)
 	call = interruption{
 		number: int64(regs.Orig_rax), args: Arguments{regs.Rdi, regs.Rsi, regs.Rdx, regs.R10, regs.R8, regs.R9},
-		failed: errno == unix.EINTR, regs: regs,
+		regs: regs,
 	}
+	awaitsRepeat := errno == restartWithoutHandler && th.entry == repeatedEntry(call)
+	call.failed = errno == unix.EINTR || awaitsRepeat
 	return call, err == nil && call.number >= 0 && isCutShort(errno)
 }
 
@@ -30,12 +44,12 @@ func (th *thread) finish(_ interruption, result int64) { tracee.SetResult(th.tid
 
 // repeat makes a failed call start again unless a handler runs first, and reports whether it could.
 func (th *thread) repeat(call interruption) bool {
-	const restartWithoutHandler = 514
+	th.entry = repeatedEntry(call)
 	call.regs.Rax = uint64(failure(restartWithoutHandler))
 	return unix.PtraceSetRegs(th.tid, &call.regs) == nil
 }
 
-// acceptInterruption leaves a call to the kernel, so that no later stop repeats it.
+// acceptInterruption leaves a call to the kernel, so that no later stop repeats it. It undoes repeat.
 func (th *thread) acceptInterruption(call interruption) {
 	if call.failed {
 		th.finish(call, failure(unix.EINTR))
