@@ -12,8 +12,8 @@ const hidesFirstArgument = false
 // restartWithoutHandler is the kernel's error for a call that starts again unless a handler runs first.
 const restartWithoutHandler = 514
 
-// callEntry is the latest call of a thread that the keeper has repeated. The registers say all about
-// an interrupted call, except that such a one had failed.
+// callEntry is the latest call of a thread that the keeper has repeated. The registers do not
+// show that it had failed, because repeat overwrites its EINTR.
 type callEntry struct {
 	number   int64
 	args     Arguments

@@ -37,7 +37,10 @@ func traceReader(t *testing.T, input int) *thread {
 		_, transfers := transferCalls[s.number]
 		return !s.running && transfers && s.args[0] == 0 && th.readStatus().isInterruptible()
 	}
-	for !waitsForInput() {
+	for began := time.Now(); !waitsForInput(); {
+		if time.Since(began) > time.Minute {
+			t.Fatalf("cat does not wait for its input; /proc shows %+v", th.inspect())
+		}
 		time.Sleep(time.Millisecond)
 	}
 	check(t, unix.PtraceSeize(pid))
