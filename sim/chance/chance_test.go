@@ -35,10 +35,12 @@ func TestLendOnce(t *testing.T) {
 		done, err := Lend(constantReader(2))
 		if err != nil {
 			t.Error(err)
+			close(second)
+			return
 		}
-		defer done()
 		var b [1]byte
 		_, _ = rand.Read(b[:])
+		done() // before the test ends, because the next test replaces the reader too
 		second <- b[0]
 	}()
 	var b [1]byte
