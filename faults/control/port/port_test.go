@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"pestle/faults"
 	"pestle/faults/clock"
@@ -47,15 +48,17 @@ func TestControl(t *testing.T) {
 	}
 	must(c.Impose(ctx, faults.Fault{Ref: 1, Kind: faults.DiskFull, Target: "broker-1", For: 5}, 7))
 	must(c.Impose(ctx, faults.Fault{Ref: 2, Kind: faults.ClockJump, Offset: 1_000_000_000}, 7))
+	beforeFreeze := time.Now()
 	must(c.Impose(ctx, faults.Fault{Ref: 3, Kind: faults.ClockFreeze}, 7))
 	if _, err := d.Create("a"); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("a file on a full disk: %v", err)
 	}
 	s, err := c.Status(ctx)
 	must(err)
+	leastOffset := int64(time.Second - time.Since(beforeFreeze)) // a frozen clock falls behind
 	want := []control.Imposed{{Ref: 1, Kind: faults.DiskFull, Bites: 1}, {Ref: 2, Kind: faults.ClockJump}, {Ref: 3, Kind: faults.ClockFreeze}}
 	if len(s.Faults) != 3 || s.Faults[0] != want[0] || s.Faults[1] != want[1] || s.Faults[2] != want[2] ||
-		s.PowerLost || !s.Lying || !s.Clock.Frozen || s.Clock.Offset > 1_000_000_000 || s.Clock.Offset < 900_000_000 {
+		s.PowerLost || !s.Lying || !s.Clock.Frozen || s.Clock.Offset > 1_000_000_000 || s.Clock.Offset < leastOffset {
 		t.Errorf("status %+v", s)
 	}
 	for ref, bites := range []int64{1: 1, 2: 0, 3: 0, 4: 0} {
