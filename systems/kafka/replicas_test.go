@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -15,8 +14,8 @@ import (
 )
 
 // readLogs serves each log from its own broker, of which the first leads, and returns what
-// ReadReplicas says about the second.
-func readLogs(ctx context.Context, t *testing.T, isr []int32, logs ...scriptedLog) systems.ReplicaContent {
+// ReadReplicas says about the second. The brokers call onRequest before they answer.
+func readLogs(ctx context.Context, t *testing.T, isr []int32, onRequest func(kmsg.Request), logs ...scriptedLog) systems.ReplicaContent {
 	t.Helper()
 	c, err := kfake.NewCluster(kfake.NumBrokers(len(logs)))
 	if err != nil {
@@ -33,6 +32,7 @@ func readLogs(ctx context.Context, t *testing.T, isr []int32, logs ...scriptedLo
 	}
 	c.Control(func(request kmsg.Request) (kmsg.Response, error, bool) {
 		c.KeepControl()
+		onRequest(request)
 		answer := logs[c.CurrentNode()].answer(request, "delete", metadata.(*kmsg.MetadataResponse).Brokers)
 		if m, ok := answer.(*kmsg.MetadataResponse); ok {
 			m.Topics[0].Partitions[0].ISR = isr
@@ -60,7 +60,7 @@ func TestAFollowerIsReadFromItsOwnLog(t *testing.T) {
 		"it has deleted old records":    {scriptedLog{2, whole.batches}, "0/2 0/3"},
 		"it has compacted its last one": {scriptedLog{0, whole.batches[:3]}, "0/0 0/1 0/2"},
 	} {
-		replica := readLogs(t.Context(), t, []int32{0, 1}, whole, c.follower)
+		replica := readLogs(t.Context(), t, []int32{0, 1}, func(kmsg.Request) {}, whole, c.follower)
 		var positions []string
 		for _, m := range replica.Messages {
 			positions = append(positions, m.Position)
@@ -72,11 +72,22 @@ func TestAFollowerIsReadFromItsOwnLog(t *testing.T) {
 }
 
 func TestAFollowerOutsideTheISRIsNotRead(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+	fetched := false
+	cancelSecondRound := func(request kmsg.Request) { // ReadReplicas would wait for the follower to catch up
+		switch request.(type) {
+		case *kmsg.FetchRequest:
+			fetched = true
+		case *kmsg.MetadataRequest:
+			if fetched {
+				cancel()
+			}
+		}
+	}
 	log := scriptedLog{0, []stored{{offset: 3, key: "a", value: "1"}}}
-	if replica := readLogs(ctx, t, []int32{0}, log, log); replica.Unread == "" {
-		t.Errorf("it was read: %+v", replica)
+	if replica := readLogs(ctx, t, []int32{0}, cancelSecondRound, log, log); replica.Unread != "it is not in the ISR" {
+		t.Errorf("it was read, or left out for another reason: %+v", replica)
 	}
 }
 
