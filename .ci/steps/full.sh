@@ -21,8 +21,16 @@ step_chaos_build() {
 	PESTLE_TEST_FULL=1 go test -count 1 -tags chaos -run Chaos ./cmd/pestle
 }
 
-step race-rest 'the race detector on the packages that the step race leaves out'
-step_race_rest() { detect_races '*.go' "${race_folders[@]/#/:!}"; }
+# remaining_packages includes packages that start no goroutine, because their tests or libraries may.
+remaining_packages() {
+	go list ./... | grep -vxFf <(concurrent_packages && "$tmp/detlint" packages)
+}
+
+step race-rest 'the race detector on the packages that the steps race and race-ring0 leave out'
+step_race_rest() {
+	need_detlint
+	detect_races remaining_packages
+}
 
 step race-ring0 'the tests of ring 0 under the race detector'
 step_race_ring0() {

@@ -123,33 +123,33 @@ need_project_tools() {
 	need_docker_compose
 }
 
-# concurrent_packages PATHSPEC... prints the packages that start goroutines, also by serving HTTP.
+# concurrent_packages prints the packages of the broker, its client and the runs that start goroutines,
+# also by serving HTTP. The steps race-rest and race-ring0 have the other packages.
 concurrent_packages() {
-	packages_with '(^|[{;])[[:space:]]*go [[:alnum:]_.(]+[[(]|\.Go\(|\.AfterFunc\(|http\.Server\{' "$@" ':!*_test.go'
+	packages_with '(^|[{;])[[:space:]]*go [[:alnum:]_.(]+[[(]|\.Go\(|\.AfterFunc\(|http\.Server\{' \
+		'broker/*.go' 'client/*.go' 'run/*.go' ':!*_test.go'
 }
-
-# Most goroutines run in these folders. The step race-rest has the others.
-race_folders=('broker/*.go' 'client/*.go' 'run/*.go')
 
 # The steps from go-nsq on mostly wait.
 prepare race go-nsq
 prepare_race() {
 	export CGO_ENABLED=1 GOTMPDIR=$tmp
-	concurrent_packages "${race_folders[@]}" | with_less_gc xargs go test -vet off -race -exec true
+	concurrent_packages | with_less_gc xargs go test -vet off -race -exec true
 }
 
 step race "the race detector on the broker, its client and the harness's runs"
-step_race() { detect_races "${race_folders[@]}"; }
+step_race() { detect_races concurrent_packages; }
 
-# detect_races PATHSPEC... runs the short tests of those packages that start goroutines.
+# detect_races COMMAND runs the short tests of the packages that the command prints.
 detect_races() {
 	local failed=0 report
 	need_test_tools
 	# Reports go to files, because a race in a broker that a test kills would not fail that test.
 	# By default, each process waits a second before it exits.
 	export CGO_ENABLED=1 GORACE="log_path=$tmp/logs/race-report atexit_sleep_ms=0"
-	concurrent_packages "$@" | with_less_gc xargs go build -race # first, so that no test runs beside a long build
-	concurrent_packages "$@" | xargs go test -count 1 -vet off -race -short || failed=1
+	# Compile first, so that no test runs beside a long build. go build would refuse a package that has only tests.
+	"$1" | with_less_gc xargs go list -race -export >/dev/null
+	"$1" | xargs go test -count 1 -vet off -race -short || failed=1
 	for report in "$tmp/logs/race-report".*; do
 		[[ -e $report ]] || continue
 		sed '/^Goroutine /,$d' "$report" # the two accesses of the process's first race
