@@ -1,15 +1,19 @@
 package archive
 
 import (
+	"bufio"
+	"database/sql/driver"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"modernc.org/sqlite"
 
 	"pestle/campaign/result"
 	"pestle/internal/testsize"
@@ -235,31 +239,24 @@ func TestImportReportsUnreadableDirectories(t *testing.T) {
 // Killing an import loses nothing, because the campaign is imported again.
 func TestKilledImportLosesNothing(t *testing.T) {
 	testsize.Large(t)
+	records := make([]result.Record, 20_000)
 	if folder := os.Getenv(importFolderVar); folder != "" {
-		a, err := Open(folder)
-		if err == nil {
-			err = a.Take(folder)
-		}
-		t.Fatalf("it ended before it was killed, with the error %v", err)
+		t.Fatalf("it ended before it was killed, with the error %v", importUntil(folder, len(records)))
 	}
 	folder := t.TempDir()
-	records := make([]result.Record, 20_000)
 	for i := range records {
 		records[i] = result.Record{Outcome: reports.Passed}
 	}
 	writeCampaign(t, filepath.Join(folder, "night"), 10, records...)
 	victim := exec.Command(os.Args[0], "-test.run=^TestKilledImportLosesNothing$")
 	victim.Env = append(os.Environ(), importFolderVar+"="+folder)
-	if err := victim.Start(); err != nil {
+	_, inputErr := victim.StdinPipe() // it stays open until Wait
+	output, outputErr := victim.StdoutPipe()
+	if err := errors.Join(inputErr, outputErr, victim.Start()); err != nil {
 		t.Fatal(err)
 	}
-	const tries = 100_000 // each poll takes at least a millisecond
-	for n := 0; !writing(folder); n++ {
-		if n == tries {
-			t.Error("nothing was ever written")
-			break
-		}
-		time.Sleep(time.Millisecond)
+	if said, _ := bufio.NewReader(output).ReadString('\n'); said != "halted\n" || !writing(folder) {
+		t.Errorf("the import is not in progress; it says %q", said)
 	}
 	if err := victim.Process.Kill(); err != nil {
 		t.Fatal(err)
@@ -280,6 +277,24 @@ func TestKilledImportLosesNothing(t *testing.T) {
 // importFolderVar is the environment variable that makes the test binary import a folder, as
 // the subprocess to be killed.
 const importFolderVar = "PESTLE_TEST_FOLDER"
+
+// importUntil imports a folder. When it has inserted the run of a seed, it says so, and halts inside
+// the transaction until its standard input ends.
+func importUntil(folder string, seed int) error {
+	sqlite.MustRegisterScalarFunction("halt", 0, func(*sqlite.FunctionContext, []driver.Value) (driver.Value, error) {
+		fmt.Println("halted")
+		return io.Copy(io.Discard, os.Stdin)
+	})
+	a, err := Open(folder)
+	if err != nil {
+		return err
+	}
+	a.db.SetMaxOpenConns(1) // a temporary trigger belongs to one connection
+	if _, err := a.db.Exec(fmt.Sprintf("CREATE TEMP TRIGGER halting AFTER INSERT ON run WHEN NEW.seed = %d BEGIN SELECT halt(); END", seed)); err != nil {
+		return err
+	}
+	return a.Take(folder)
+}
 
 // writing reports whether an import is in progress: the tables exist, and so does SQLite's
 // journal file.
