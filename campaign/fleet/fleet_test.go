@@ -284,6 +284,8 @@ func TestNoWorker(t *testing.T) {
 func TestUntilFinding(t *testing.T) {
 	o := options(t, losing, 1000)
 	o.UntilFinding = true
+	// One of the two workers hangs until the finding cuts it off. Otherwise both could finish a failing run.
+	o.Worker = append([]string{"/usr/bin/env", workerFailureVar + "=hang:1"}, o.Worker[1:]...)
 	o.Failed = func(v result.Violation, how string) {
 		if v.Property != "no-data-loss" || !strings.HasPrefix(how, "pestle run tiny.yaml --seed ") {
 			t.Errorf("told of %s, %s", v.Property, how)
