@@ -189,6 +189,9 @@ func TestRestoreAfterHarnessIsKilled(t *testing.T) {
 	if err := syscall.Kill(o.pid(), syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
+	for listens(o.Address) { // a killed process keeps its port until it gets a CPU
+		time.Sleep(pollEvery)
+	}
 	log := filepath.Join(o.dir, "log")
 	var run strings.Builder
 	for _, d := range []brokerCommand{
