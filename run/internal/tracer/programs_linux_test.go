@@ -218,9 +218,19 @@ func runDialer(address string) {
 	conn := must(net.Dial(network, address))
 	defer conn.Close()
 	before := runclock.Read().Skipped
-	time.Sleep(100 * time.Millisecond)
-	status := runclock.Read()
+	status := sleepUntilSurveyed(before)
 	fmt.Println(status.Skipped-before, status.Stopped)
+}
+
+// sleepUntilSurveyed sleeps until the clock has jumped or has stopped skipping. A tracer that gets no
+// CPU during a sleep does neither.
+func sleepUntilSurveyed(skipped time.Duration) runclock.Status {
+	for {
+		time.Sleep(100 * time.Millisecond)
+		if status := runclock.Read(); status.Skipped != skipped || status.Stopped != "" {
+			return status
+		}
+	}
 }
 
 // runTicks prints whether a hundred short sleeps are stretched, with exact jumps and then long after them.
