@@ -1,4 +1,4 @@
-"""Runs the same coroutines against both APIs, with a clock that advances only while the event loops are idle."""
+"""Runs the same coroutines against both APIs, with a clock that advances only while all loops and threads are idle."""
 
 import asyncio
 import concurrent.futures
@@ -8,6 +8,7 @@ import inspect
 import selectors
 import threading
 from collections.abc import Callable, Coroutine
+from pathlib import Path
 from typing import Any, TypeVar
 from unittest import mock
 
@@ -44,6 +45,17 @@ class Follower(selectors.DefaultSelector):
                 pass
 
 
+def _another_thread_is_runnable() -> bool:
+    """Whether a thread runs or waits for a CPU. Only Linux tells; elsewhere, it looks like a slow application."""
+    for thread in threading.enumerate():
+        if thread is not threading.current_thread():
+            with contextlib.suppress(OSError):  # The thread has ended.
+                stat = Path(f"/proc/self/task/{thread.native_id}/stat").read_bytes()
+                if stat.rpartition(b")")[2].split()[:1] in ([b"R"], [b"D"]):
+                    return True
+    return False
+
+
 class Clock(selectors.DefaultSelector):
     now = 0.0
     follower: Follower | None = None
@@ -53,7 +65,9 @@ class Clock(selectors.DefaultSelector):
             return ready
         if self.follower:
             self.follower.wait_until_idle()
-            ready = super().select(0.001)  # A thread that needs longer looks like a slow application.
+            ready = super().select(0.001)
+            if not ready and _another_thread_is_runnable():
+                return ready
         if not ready:
             self.now += min(timeout or STEP, STEP)
         return ready
