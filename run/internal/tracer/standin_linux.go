@@ -10,7 +10,7 @@ import (
 // This file puts a socket of the tracer in the place of a connection's peer. The stand-in stays
 // silent, or answers a request of HTTP with an error.
 
-// requestTime is how long after the start of a silence at a write the peer still acknowledges data.
+// requestTime is how long the peer still acknowledges data after the write at which a silence began.
 // The whole request arrives, so the service waits for nothing but the reply.
 const requestTime = time.Second
 
@@ -21,11 +21,17 @@ type silence struct {
 	grace   time.Duration // data that is written within this time is acknowledged
 	limit   time.Duration // the time after which TCP would end the connection, or 0 if it never would
 	longest time.Duration // see Order.Longest
+
+	awaitsRequest bool // the write at which the silence began has not arrived yet
 }
 
 // wrote records that the service has written to the connection.
 func (s *silence) wrote(now int64) {
 	elapsed := time.Duration(now - s.began)
+	if s.awaitsRequest {
+		s.awaitsRequest = false
+		s.grace = elapsed + requestTime
+	}
 	givesUp := elapsed + s.limits.sending
 	if elapsed >= s.grace && (s.limit == 0 || givesUp < s.limit) {
 		s.limit = givesUp
@@ -52,9 +58,7 @@ func (s *service) standInForPeer(i *impairment, copied int, o Order) error {
 	if o.Fault == Silence {
 		limits := readTCPLimits(copied)
 		i.silence = silence{began: t.clock.Now(), limits: limits, limit: limits.idle, longest: o.Longest}
-		if o.TID != 0 {
-			i.silence.grace = requestTime
-		}
+		i.silence.awaitsRequest = o.TID != 0
 	} else {
 		answer = httpAnswer(o.Fault)
 	}
