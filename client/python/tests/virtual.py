@@ -47,10 +47,10 @@ class Follower(selectors.DefaultSelector):
 
 def _another_thread_is_runnable() -> bool:
     """Whether a thread runs or waits for a CPU. Only Linux tells; elsewhere, it looks like a slow application."""
-    for thread in threading.enumerate():
-        if thread is not threading.current_thread():
+    for task in Path("/proc/self/task").glob("*"):  # It lists a starting thread, which has no native_id yet.
+        if int(task.name) != threading.get_native_id():
             with contextlib.suppress(OSError):  # The thread has ended.
-                stat = Path(f"/proc/self/task/{thread.native_id}/stat").read_bytes()
+                stat = (task / "stat").read_bytes()
                 if stat.rpartition(b")")[2].split()[:1] in ([b"R"], [b"D"]):
                     return True
     return False
