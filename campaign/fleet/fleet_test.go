@@ -286,6 +286,7 @@ func TestUntilFinding(t *testing.T) {
 	o.UntilFinding = true
 	// One of the two workers hangs until the finding cuts it off. Otherwise both could finish a failing run.
 	o.Worker = append([]string{"/usr/bin/env", workerFailureVar + "=hang:1"}, o.Worker[1:]...)
+	o.within = time.Hour // so that no timeout ends the hang instead
 	o.Failed = func(v result.Violation, how string) {
 		if v.Property != "no-data-loss" || !strings.HasPrefix(how, "pestle run tiny.yaml --seed ") {
 			t.Errorf("told of %s, %s", v.Property, how)
