@@ -225,12 +225,14 @@ func runDialer(address string) {
 // sleepUntilSurveyed sleeps until the clock has jumped or has stopped skipping. A tracer that gets no
 // CPU during a sleep does neither.
 func sleepUntilSurveyed(skipped time.Duration) runclock.Status {
-	for {
+	const tries = 300
+	for range tries {
 		time.Sleep(100 * time.Millisecond)
 		if status := runclock.Read(); status.Skipped != skipped || status.Stopped != "" {
 			return status
 		}
 	}
+	panic("the clock has neither jumped nor stopped skipping")
 }
 
 // runTicks prints whether a hundred short sleeps are stretched, with exact jumps and then long after them.
