@@ -124,7 +124,7 @@ need_project_tools() {
 }
 
 # concurrent_packages prints the packages of the broker, its client and the runs that start goroutines,
-# also by serving HTTP. The steps race-rest and race-ring0 have the other packages.
+# also by serving HTTP. See also the steps race-rest and race-ring0.
 concurrent_packages() {
 	packages_with '(^|[{;])[[:space:]]*go [[:alnum:]_.(]+[[(]|\.Go\(|\.AfterFunc\(|http\.Server\{' \
 		'broker/*.go' 'client/*.go' 'run/*.go' ':!*_test.go'
