@@ -366,7 +366,7 @@ func (m *Machine) SetClock(skipped int64, skips bool) {
 func (m *Machine) NextDeadline() int64 { return m.deadline }
 
 // activeTime returns the current time minus the time for which the host machine was
-// stalled.
+// stalled. It can go back, because a stall is reported only after its end.
 func (m *Machine) activeTime() int64 { return m.now - m.stalled }
 
 // reached reports whether time t has come. If not, it schedules a step for t at the latest.
@@ -387,6 +387,7 @@ func (m *Machine) do(e Effect) { m.fx.List = append(m.fx.List, e) }
 // record appends a line to the harness's history.
 func (m *Machine) record(e history.Event) {
 	m.lastWrite = m.now
+	e.Defer = max(0, e.Defer) // activeTime can go back, and a history has no negative durations
 	m.do(Effect{Kind: Write, Line: e})
 }
 
