@@ -18,14 +18,6 @@ type leftOutTest struct {
 }
 
 var leftOutTests = []leftOutTest{
-	{[]string{"0.6.0"}, []string{
-		"TestADeliveryHasItsPartitionOffsetAndTTL", "TestForwardedHeadersDoNotMakeAMessageExpire",
-		"test_a_delivery_has_its_partition_offset_and_ttl", "test_forwarded_headers_do_not_make_a_message_expire"},
-		"A copy of a delivery's headers made the output expire. These compare all headers, which now include the mark ##delivered_ttl."},
-	{[]string{"0.6.0"}, []string{
-		"test_a_submitter_does_not_get_the_failure_of_a_running_one [] (blocking=False)",
-		"test_a_submitter_does_not_get_the_failure_of_a_running_one [] (blocking=True)"},
-		"A flush succeeded although a submit had failed that a pool had made for its caller."},
 	{[]string{"0.7.0"}, []string{
 		"test_a_task_of_a_handler_may_serve_others_until_it_ends_or_flushes [('runs on', 0)] (blocking=False)",
 		"test_a_task_of_a_handler_may_serve_others_until_it_ends_or_flushes [('runs on', 3)] (blocking=False)"},

@@ -62,6 +62,9 @@ const (
 	hasInvariants = "scenario-key .application.invariant"
 )
 
+// hasHazards is a fact that holds from 0.8.0 on.
+const hasHazards = "built-in hazards"
+
 // readers returns the names of the readers for the release with these facts.
 func (f Facts) readers() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(readers)), func(name string) bool { return f[readers[name].needs] == "" })

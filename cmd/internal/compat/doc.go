@@ -28,7 +28,8 @@
 //	              stored.tar has its plan, and a run with standard faults and promises
 //
 // The stored.tar of 0.7.0 has a sweep, and a passed campaign and a failed run of a service with closed
-// trials, several effects and an invariant.
+// trials, several effects and an invariant. That of 0.8.0 has a simulated campaign that tested every hazard,
+// with its run and the gate's decision.
 //
 // From 0.5.0 on, each part but stack.yaml is a Zstandard patch to the same part of the release that
 // base.txt names. After you record a release again, record all later ones again too.

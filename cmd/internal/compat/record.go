@@ -38,7 +38,16 @@ var recordedRuns = []struct {
 	{"init --app python", 0, hasInvariants},
 	{"campaign effects.yaml --seeds 1 --out " + effectsCampaign, 0, hasInvariants},
 	{"run effects.yaml --set application.env.BUG=no-dedup --out " + effectsRun, 1, hasInvariants},
+	{"campaign hazards --seeds 1 --out " + hazardsCampaign, 0, hasHazards},
+	{"gate --policy hazards-gate.yaml " + hazardsCampaign + " --out hazards-decision", 0, hasHazards},
+	{"run hazards --seed 1 --out " + hazardsRun, 0, hasHazards}, // a campaign saves no simulated run that passed
 }
+
+// The directories of a campaign that tested every hazard, and of its run.
+const (
+	hazardsCampaign = "hazards-campaign"
+	hazardsRun      = "sim-hazards"
+)
 
 // The directories of a sweep, and of a service with several effects and an invariant.
 const (
@@ -83,8 +92,7 @@ func Record(source, testdata, name, base, scratch string, progress func(step str
 	maps.DeleteFunc(facts, func(key, value string) bool {
 		return strings.HasPrefix(key, "plan ") && strings.Contains(value, "refused") || key == "exit pestle plan running.yaml" && value != "0"
 	})
-	// What the built-in hunt scenarios draw may change, and hunt.yaml only names them.
-	maps.DeleteFunc(facts, func(key, _ string) bool { return strings.HasPrefix(key, "plan ") && path.Base(key) == "hunt.yaml" })
+	maps.DeleteFunc(facts, func(key, _ string) bool { return isChangeablePlan(key, source, name) })
 	toStore, err := out.selectStored(facts)
 	if err != nil {
 		return err
@@ -94,6 +102,21 @@ func Record(source, testdata, name, base, scratch string, progress func(step str
 		return err
 	}
 	return recordData(p, toStore, scratch, out, progress)
+}
+
+// isChangeablePlan reports whether a fact is the hash of a plan that later releases may change.
+// What the built-in hunt scenarios draw may change, and hunt.yaml only names them. The same holds
+// for what faults: hazards draws. source is the tree of the release that is being recorded.
+func isChangeablePlan(key, source, release string) bool {
+	if strings.HasPrefix(key, "plan ") && path.Base(key) == "hunt.yaml" {
+		return true
+	}
+	file, isOfRelease := strings.CutPrefix(key, "plan "+release+"/")
+	if !isOfRelease {
+		return false
+	}
+	text, err := os.ReadFile(filepath.Join(source, "scenarios", file))
+	return err == nil && strings.Contains(string(text), "\nfaults: hazards")
 }
 
 // recordData saves the stored data that belongs to the given facts.

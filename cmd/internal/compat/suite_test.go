@@ -113,6 +113,7 @@ func (r *release) checks() []check {
 		{name: "learned scenario", run: r.checkLearned, needs: hasLearning},
 		{name: "sweep", run: r.checkSweep, needs: hasSweeps},
 		{name: "effects", run: r.checkEffects, needs: hasInvariants},
+		{name: "hazards", run: r.checkHazards, needs: hasHazards},
 		{name: "sweep replay", run: r.checkSweepReplay, needs: hasSweeps, timed: true},
 		{name: "effects replay", run: r.checkEffectsReplay, needs: hasInvariants, timed: true},
 		{name: "promises replay", run: r.checkPromisesReplay, needs: hasPromises, timed: true},
