@@ -14,6 +14,7 @@ func diskFull() Spec {
 		ForIs:    "the time until there is space again",
 		MinFor:   millisecond,
 		MaxFor:   10 * minute,
+		Params:   []Param{aimedFiles()},
 		Worlds:   worlds.Names(),
 		Roles:    brokersOnly(),
 

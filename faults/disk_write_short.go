@@ -17,6 +17,7 @@ func diskWriteShort() Spec {
 		MaxFor:   10 * minute,
 		Params: []Param{
 			{Name: "count", Unit: InNumber, Is: "the number of writes that fail", Min: 1, Max: 1000},
+			aimedFiles(),
 		},
 		Worlds: worlds.Names(),
 		Roles:  brokersOnly(),

@@ -55,6 +55,8 @@ func (f Fault) FilePointProblem() (key, why string) {
 	switch {
 	case err != nil:
 		return "after.point", fmt.Sprintf("is %.64q, but %v", after.Point, err)
+	case trigger.Pattern == MessageFiles && trigger.Op == filepoint.SyncDir:
+		return "after.point", fmt.Sprintf("is %q, but a directory holds no messages; use sync, or give a pattern for the directory", after.Point)
 	case after.Delay != 0:
 		return "after.delay", "is set, but " + exact
 	case f.Aim != 0:
@@ -66,6 +68,8 @@ func (f Fault) FilePointProblem() (key, why string) {
 		return "after.point", fmt.Sprintf("is %.64q, but a %s fault fails only these operations: %s; file-error fails any", after.Point, f.Kind, filepoint.JoinOps(failableOps(f.Kind)))
 	case f.Count > 1:
 		return "count", single
+	case f.Files != "":
+		return "files", single
 	case f.Rate != 0 && f.Rate != 1000:
 		return "rate", single
 	case roleOf(f.Target) == Broker && roleOf(after.Process) == Broker && f.Target != after.Process:

@@ -21,6 +21,7 @@ func fsyncError() Spec {
 		Params: []Param{
 			{Name: "count", Unit: InNumber, Is: "the number of syncs that fail", Min: 1, Max: 1000},
 			{Name: "action", Unit: NoNumber, Is: "files-only lets the sync of a directory succeed, so that a broker which exits on that error still meets a failed sync of its data", Optional: true},
+			aimedFiles(),
 		},
 		Worlds: worlds.Names(),
 		Roles:  brokersOnly(),

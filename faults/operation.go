@@ -49,6 +49,8 @@ func (s Spec) Choices(param string) []string {
 		return []string{ActionFlip, ActionZero, ActionTruncate, ActionDelete}
 	case param == "action" && s.Kind == FsyncError:
 		return []string{ActionFilesOnly}
+	case param == "files" && s.Kind != FileDamage:
+		return []string{MessageFiles}
 	case param == "model":
 		return []string{ModelPOSIX, ModelUntorn, ModelTotal}
 	case param == "names":
@@ -103,6 +105,8 @@ func (s Spec) OptionProblem(f Fault) (param, why string) {
 			return name, fmt.Sprintf("is %.200q; it must be an absolute path of at most %d bytes", value, MaxProgram)
 		case name != "program" && len(value) > MaxWord:
 			return name, fmt.Sprintf("has %d bytes; at most %d are allowed", len(value), MaxWord)
+		case name == "files" && s.Kind == FileDamage && value == MessageFiles:
+			return name, fmt.Sprintf("is %s, but the fault %s needs a pattern for the end of a path, such as msgs/*.blk", value, s.Kind)
 		case name == "files" && !validFiles(value):
 			return name, fmt.Sprintf("is %q; it must be a pattern for the end of a path in the data directory, such as msgs/*.blk, or several separated by |", value)
 		}

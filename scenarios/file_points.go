@@ -18,7 +18,7 @@ func (f faultLine) atFilePoint() bool { return f.after != nil && filepoint.IsTri
 
 // sample returns a fault with those keys of the line that the rules of file points concern.
 func (f faultLine) sample() faults.Fault {
-	one := faults.Fault{Kind: faults.Kind(f.kind), Target: f.target, Aim: f.aim.Hi}
+	one := faults.Fault{Kind: faults.Kind(f.kind), Target: f.target, Aim: f.aim.Hi, Files: f.admin.files}
 	for _, p := range f.params {
 		one.Set(p.name, p.span.Hi)
 		if p.name == "rate" { // only the highest is allowed

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"pestle/faults"
 )
 
 func parseFilePoints(lines ...string) (Scenario, error) {
@@ -28,6 +30,10 @@ func TestMistakesInFilePoints(t *testing.T) {
 		"kind: disk-full, target: broker, after: {point: open a}":                       "only these operations: create, write, allocate",
 		"kind: fsync-error, target: broker, count: 1..2, after: {point: sync a}":        "faults.0.count must be left out",
 		"kind: disk-read-error, target: broker, rate: 5%..100%, after: {point: read a}": "faults.0.rate must be left out",
+		"kind: kill, target: broker, after: {point: 'sync-dir {messages}'}":             "a directory holds no messages",
+		"kind: disk-full, target: broker, files: '{messages}', after: {point: write a}": "faults.0.files must be left out",
+		"kind: disk-full, target: broker, files: '*.log'":                               "allowed for the fault disk-full: {messages}",
+		"kind: file-damage, target: broker, files: '{messages}'":                        "needs a pattern for the end of a path",
 		"kind: cut, target: broker, peer: broker, after: {point: open a, process: any}": "must know its broker in advance",
 	} {
 		if _, err := parseFilePoints(line); err == nil || !strings.Contains(err.Error(), want) {
@@ -77,6 +83,22 @@ func TestOtherWorldsRefuseOrLeaveOutAFilePoint(t *testing.T) {
 		}
 		if !slices.Contains(p.Omitted, "faults at file operations") {
 			t.Errorf("%s: the plan says that it leaves out %q", world, p.Omitted)
+		}
+	}
+}
+
+func TestFaultsCanBeAimedAtMessageFiles(t *testing.T) {
+	for _, line := range []string{"kind: disk-full", "kind: disk-write-short, count: 2", "kind: fsync-error, count: 2"} {
+		s, err := parseFilePoints(line + ", target: broker, files: '{messages}'")
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := expand(t, s, 1)
+		if got := p.Faults[0].Files; got != faults.MessageFiles {
+			t.Errorf("%s: the plan has the files %q", line, got)
+		}
+		if err := firstError(p.Validate(), p.RunsIn(WorldSim), p.RunsIn(WorldProcess), p.RunsIn(WorldDocker)); err != nil {
+			t.Errorf("%s: %v", line, err)
 		}
 	}
 }

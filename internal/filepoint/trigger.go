@@ -12,6 +12,9 @@ import (
 // maxPattern is the length of the longest pattern, in bytes.
 const maxPattern = 512
 
+// MessageFiles is the pattern for the files that hold the workload's messages, whatever their names are.
+const MessageFiles = "{messages}"
+
 // Trigger selects the file operations that a fault waits for. It is written as "rename *.manifest".
 type Trigger struct {
 	Op      Op
