@@ -20,6 +20,8 @@ const (
 	HazardRedelivery       = "redelivery"
 	HazardLeaseExpiry      = "lease-expiry"
 	HazardReplicaRead      = "replica-read"
+	HazardGracefulStop     = "graceful-stop"
+	HazardDelayedMessages  = "delayed-messages"
 )
 
 // HazardEntry describes one hazard.
@@ -73,7 +75,7 @@ func Hazards() []HazardEntry {
 		Name: HazardLongOutage, Means: "a minority of the brokers stays down beyond the recovery bound while publishes go on", Finds: "a cluster that serves nobody without one node",
 		Example: "{kind: kill, target: leader, for: 1m, when: last}, for longer than phases.recovery", cluster: true,
 	}, {
-		Name: HazardRedelivery, Means: "a consumer dies holding a message, which is delivered again before any broker restarts, and to another consumer if the channel has one", Finds: "a message that stays with a dead consumer",
+		Name: HazardRedelivery, Means: "a consumer dies holding a message, which is delivered again before any broker restarts, and to another consumer in its absence if the channel has one", Finds: "a message that stays with a dead consumer",
 		Example: "{kind: kill, target: consumer, for: 8s, when: last}, on a channel with in_flight: 50 and work: 1s",
 	}, {
 		Name: HazardLeaseExpiry, Means: "an unanswered message is delivered again after its lease, with no fault in between", Finds: "a lease that never expires",
@@ -81,6 +83,12 @@ func Hazards() []HazardEntry {
 	}, {
 		Name: HazardReplicaRead, Means: "a backlog is read on every replica", Finds: "a follower that drops messages",
 		Example: "the key phases.read_replicas: on", cluster: true,
+	}, {
+		Name: HazardGracefulStop, Means: "a broker is stopped gracefully over a backlog", Finds: "a shutdown that drops messages",
+		Example: overBacklog("kind: stop, target: broker, for: 500ms"),
+	}, {
+		Name: HazardDelayedMessages, Means: "a broker crashes while a message is deferred, or requeued with a delay", Finds: "a delay that is kept only in memory",
+		Example: "{kind: kill, target: broker, for: 500ms, when: last}, on a channel with requeue: 20% and requeue_delay: 3s",
 	}}
 }
 

@@ -8,13 +8,15 @@ import (
 )
 
 // This file derives the hazards from the history. outages.go has the evidence of those that end a
-// broker, failovers.go of those in a running cluster, and this file of those that hold a message.
+// broker, failovers.go of those in a running cluster, delays.go of delayed messages, and this file of
+// those that hold a message.
 
 // hazards collects the evidence of all hazards. It reports no violation.
 type hazards struct {
 	run       *run
 	outages   outages
 	failovers failovers
+	delays    delays
 	replicas  *replicaBacklog
 	holders   []holder // By the index of the consumer.
 
@@ -29,12 +31,12 @@ type abandoned struct {
 	handedOver int64 // Those of shared that did not wait for the dead consumer to return.
 }
 
-// add counts a delivery. next is the consumer that got the message again, or nil if none did.
-func (a *abandoned) add(s *stream, dead, next *consumer) {
+// add counts a delivery. waited says that the message came back only once the dead consumer had.
+func (a *abandoned) add(s *stream, waited bool) {
 	a.all++
 	if len(s.consumers) > 1 {
 		a.shared++
-		if next != dead {
+		if !waited {
 			a.handedOver++
 		}
 	}
@@ -57,7 +59,7 @@ type holder struct {
 }
 
 func newHazards(r *run) hazards {
-	return hazards{run: r, outages: outages{run: r}, failovers: failovers{run: r}, holders: make([]holder, len(r.consumers))}
+	return hazards{run: r, outages: outages{run: r}, failovers: failovers{run: r}, delays: delays{run: r}, holders: make([]holder, len(r.consumers))}
 }
 
 // nodes returns the present number of brokers.
@@ -97,6 +99,7 @@ func (h *hazards) faultBegan(f *fault, variant string) {
 	if !h.run.isClient(f.target) && !h.run.isClient(f.peer) {
 		h.outages.faultBegan(f, variant)
 		h.failovers.faultBegan(f)
+		h.delays.faultBegan(f)
 	}
 }
 
@@ -112,9 +115,10 @@ func (h *hazards) delivered(m *message, d *delivery, by *consumer, conn *connect
 	if h.outages.mayHaveMet(m) {
 		h.outages.delivered(m, conn.broker, h.sentAfter(m, d, by, conn))
 	}
+	h.delays.delivered(m, d, conn.broker)
 	switch {
 	case h.diedHolding(d):
-		h.abandoned.add(h.run.streams[d.stream], d.by, by)
+		h.abandoned.add(h.run.streams[d.stream], by == d.by || h.hasReturned(d))
 	case h.outlivedLease(d):
 		h.expired++
 	}
@@ -148,6 +152,12 @@ func (h *hazards) diedHolding(d *delivery) bool {
 		return false
 	}
 	return h.run.onBrokers.any.since(d.deliveredAt, gone|connectionLost) == 0 && h.failovers.changedAt < d.deliveredAt
+}
+
+// hasReturned reports whether the consumer that died holding a delivery has come back since.
+func (h *hazards) hasReturned(d *delivery) bool {
+	life := h.holders[d.by.index]
+	return life.startedAt > d.deliveredAt || life.connectedAt > life.diedAt
 }
 
 // outlivedLease reports whether a delivery was left unanswered for its whole lease, and nothing else
@@ -197,7 +207,7 @@ func (h *hazards) result(couldShowLoss, stranded, unavailable bool) []Hazard {
 
 // evidence returns how often each hazard has occurred.
 func (h *hazards) evidence(stranded bool) counts {
-	seen := counts{HazardLeaseExpiry: h.expired}
+	seen := counts{HazardLeaseExpiry: h.expired, HazardDelayedMessages: h.delays.count(stranded)}
 	seen[HazardReplicaRead], _ = h.replicas.evidence()
 	h.failovers.count(seen)
 	abandoned, oldestMissing := h.abandoned, int64(never)
@@ -218,7 +228,7 @@ func (h *hazards) countStranded(seen counts, abandoned *abandoned) (oldest int64
 		for i := range m.deliveries {
 			switch d := &m.deliveries[i]; {
 			case h.diedHolding(d):
-				abandoned.add(h.run.streams[d.stream], d.by, nil)
+				abandoned.add(h.run.streams[d.stream], false)
 			case h.outlivedLease(d):
 				seen[HazardLeaseExpiry]++
 			}

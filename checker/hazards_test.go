@@ -41,12 +41,18 @@ const (
 	leaderCutOff = "2000 h fault partition broker-1 effective 1 peer=broker-2; 2000 h fault partition broker-1 effective 1 peer=broker-3; 4000 h fault partition broker-1 ended 1;"
 	sendsMore    = "2500 p1 attempt 2; 2600 p1 fail 2; 2601 p1 gave-up 2;"
 
+	deferred        = "1000 p1 attempt 2 defer=4000; 1001 p1 ack 2;"
+	deferredArrives = "6000 o1 consume p1-2 @2 target=broker-1;"
+	requeued        = "102 o1 consume p1-1 @1 target=broker-1; 103 o1 requeue p1-1 @1 defer=4000 target=broker-1;"
+
 	held        = "102 o1 consume p1-1 @1 target=broker-1; 103 o1 forgot p1-1 @1 target=broker-1;"
 	holderDies  = "200 h fault kill consumer-ordered-1 effective 5; 300 h fault kill consumer-ordered-1 ended 5;"
 	holderStall = "200 h fault pause consumer-ordered-1 effective 5; 8000 h fault pause consumer-ordered-1 ended 5;"
 )
 
 func asPowerLoss(lines string) string { return strings.ReplaceAll(lines, "kill", "power-loss") }
+
+func asStop(lines string) string { return strings.ReplaceAll(lines, "kill", "stop") }
 
 func undoingDirectories(lines string) string {
 	for _, ref := range []string{"1", "2", "3"} {
@@ -101,8 +107,23 @@ func TestHazardsFollowFromTheHistory(t *testing.T) {
 		{"a restart that is recorded late", 1, killOne + "2980 o1 connected target=broker-1; 2990 o1 consume p1-1 @1 target=broker-1", "node-crash"},
 		{"a client that reconnects in silence", 1, killOne + "5000 o1 consume p1-1 @1 target=broker-1", "node-crash"},
 		{"a message that is read back", 1, killOne + deliveredAtOnce + "30300 h kept p1-1 @1; 30301 h kept p1-99 @99; 30302 h read-back", "node-crash"},
-		{"a graceful stop", 1, strings.ReplaceAll(killOne, "kill", "stop") + backlogDelivered, ""},
 		{"a kill that loses the backlog", 1, killOne, "node-crash"},
+
+		{"a graceful stop over a backlog", 1, asStop(killOne) + backlogDelivered, "graceful-stop"},
+		{"a graceful stop after the delivery", 1, asStop(killOne) + deliveredAtOnce, ""},
+		{"a delivery during a graceful stop", 1, asStop(killOne) + "2050 o1 consume p1-1 @1 target=broker-1", ""},
+		{"a graceful stop that loses the backlog", 1, asStop(killOne), "graceful-stop"},
+		{"a graceful stop of all nodes", 3, asStop(killOne+killRest) + backlogDelivered, "graceful-stop"},
+
+		{"a kill while a message is deferred", 1, deliveredAtOnce + killOne + deferred + deferredArrives, "node-crash delayed-messages"},
+		{"a kill that loses a deferred message", 1, deliveredAtOnce + killOne + deferred, "node-crash delayed-messages"},
+		{"a kill after a deferral has ended", 1, deliveredAtOnce + killOne + strings.Replace(deferred, "4000", "500", 1) + deferredArrives, "node-crash"},
+		{"a kill before a deferred message is acked", 1, deliveredAtOnce + killOne + strings.Replace(deferred, "1001", "3500", 1) + deferredArrives, ""},
+		{"a graceful stop while a message is deferred", 1, deliveredAtOnce + asStop(killOne) + deferred + deferredArrives, "graceful-stop"},
+		{"a kill during the delay of a requeue", 1, requeued + killOne + deliveredAgain, "node-crash delayed-messages"},
+		{"a kill that loses a requeued message", 1, requeued + killOne, "node-crash delayed-messages"},
+		{"a kill after a requeue without a delay", 1, strings.Replace(requeued, "defer=4000", "", 1) + killOne + deliveredAgain, "node-crash"},
+		{"a kill that may precede the requeue", 1, strings.Replace(requeued, "103", "1999", 1) + killOne + deliveredAgain, "node-crash"},
 
 		{"all nodes at once", 3, killOne + killRest + backlogDelivered, "node-crash cluster-crash"},
 		{"all nodes in turn", 3, killOne + killLater + backlogDelivered, "node-crash"},
@@ -146,9 +167,13 @@ func TestHazardsFollowFromTheHistory(t *testing.T) {
 func TestARedeliveryOnASharedChannelMustReachAnotherConsumer(t *testing.T) {
 	cfg := hazardConfig(1)
 	cfg.Streams[0].Consumers = append(cfg.Streams[0].Consumers, sources["o2"])
+	takenOver := strings.Replace(deliveredAgain, "o1", "o2", 1)
 	for redelivery, want := range map[string]string{
-		deliveredAgain: "",
-		strings.Replace(deliveredAgain, "o1", "o2", 1): "redelivery",
+		deliveredAgain:                   "",
+		takenOver:                        "redelivery",
+		"8000 o1 started 2;" + takenOver: "",
+		"8000 o1 connected target=broker-1;" + takenOver: "",
+		"9500 o1 started 2;" + takenOver:                 "redelivery",
 	} {
 		if got := testedHazards(hazardVerdict(t, cfg, held+holderDies+redelivery)); got != want {
 			t.Errorf("%s tested %q, want %q", redelivery, got, want)

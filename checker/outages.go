@@ -92,6 +92,8 @@ func (o *outages) faultBegan(f *fault, variant string) {
 		life.crash = f
 		life.undoesDirectories = variant == history.UndoesDirectories
 		o.crashed(f, broker)
+	case f.cause == stopped:
+		o.add(o.outageOfOne(HazardGracefulStop, f, broker))
 	case life.failedWrite == nil && (kind == faults.DiskFull || kind == faults.DiskWriteShort):
 		life.failedWrite = f
 	case life.failedSync == nil && kind == faults.FsyncError && variant != history.KeepsData:
@@ -99,13 +101,20 @@ func (o *outages) faultBegan(f *fault, variant string) {
 	}
 }
 
+// outageOfOne returns the outage of a broker that the fault f has ended.
+func (o *outages) outageOfOne(hazard string, f *fault, broker int) outage {
+	x := outage{hazard: hazard, broker: broker, causes: []*fault{f}, began: o.run.now, resumed: o.run.now}
+	if o.run.nodes() == 1 || o.run.cfg.Hazards.Independent {
+		x.resumed = never
+	}
+	return x
+}
+
 // crashed adds the outages that begin with the fault f.
 func (o *outages) crashed(f *fault, broker int) {
 	kind := faults.Kind(f.kind)
-	alone := outage{hazard: HazardNodeCrash, kind: kind, broker: broker, causes: []*fault{f}, began: o.run.now, resumed: o.run.now}
-	if o.run.nodes() == 1 || o.run.cfg.Hazards.Independent {
-		alone.resumed = never
-	}
+	alone := o.outageOfOne(HazardNodeCrash, f, broker)
+	alone.kind = kind
 	o.add(alone)
 	o.exited(broker)
 	if kind == faults.PowerLoss {
@@ -156,7 +165,7 @@ func (o *outages) followError(failure **fault, hazard string, broker int) {
 }
 
 func (o *outages) faultEnded(f *fault) {
-	if f.cause == killed {
+	if f.cause&gone != 0 {
 		broker := o.run.brokers.of(f.target)
 		o.life(broker).crash = nil
 		o.restarted(broker)
@@ -222,7 +231,7 @@ func (o *outages) delivered(m *message, broker int, sentAfter int64) {
 			return sentAfter >= x.resumed
 		case byAnother && o.run.cfg.Hazards.Independent:
 			return false
-		case byAnother && o.run.onBrokers.of(broker).since(x.began, killed) == 0:
+		case byAnother && o.run.onBrokers.of(broker).since(x.began, gone) == 0:
 			return true
 		}
 		return sentAfter > x.began

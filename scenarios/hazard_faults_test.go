@@ -73,6 +73,8 @@ func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 				t.Errorf("the brokers get %q, want %q", got, c.kinds)
 			}
 			limits := plan.HazardScope(c.world).Limits
+			delete(limits, checker.HazardGracefulStop) // see hazard_scope_test.go
+			delete(limits, checker.HazardDelayedMessages)
 			if got := strings.Join(slices.Sorted(maps.Keys(limits)), " "); !plan.Target.Existing() && got != c.limited {
 				t.Errorf("limited: %q, want %q", got, c.limited)
 			}

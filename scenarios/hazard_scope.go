@@ -29,6 +29,9 @@ func (p Plan) HazardScope(world string) checker.HazardScope {
 			}
 		}
 	}
+	if !canDelay(t, p.Workload.Client) {
+		scope.Inapplicable = append(scope.Inapplicable, checker.HazardDelayedMessages)
+	}
 	if why := whyNoReplicaRead(t, p.Workload); why != "" {
 		limit("The backlog cannot be read on each replica: "+why+".", checker.HazardReplicaRead)
 	}
@@ -36,17 +39,19 @@ func (p Plan) HazardScope(world string) checker.HazardScope {
 		if !p.Phases.ReadReplicas && t.Size() > 1 {
 			limit("The scenario does not set phases.read_replicas, and the simulator compares the brokers' states itself.", checker.HazardReplicaRead)
 		}
+		p.limitByEpisodes(limit)
 		return scope
 	}
 	scope.Independent = isIndependent(t)
 	if scope.Independent {
-		scope.Inapplicable = []string{checker.HazardPartition, checker.HazardLeaderChange, checker.HazardReplicaRead}
+		scope.Inapplicable = append(scope.Inapplicable, checker.HazardPartition, checker.HazardLeaderChange, checker.HazardReplicaRead)
 	}
 	if _, leaseless := t.Refuses("", target.Forget); leaseless {
 		scope.Inapplicable = append(scope.Inapplicable, checker.HazardLeaseExpiry)
 	}
 	p.limitByDocumentation(limit)
 	p.limitByWorld(world, limit)
+	p.limitByEpisodes(limit)
 	return scope
 }
 
@@ -64,6 +69,19 @@ func isIndependent(t Target) bool {
 	return refused && r.Key == "target.kind"
 }
 
+// canDelay reports whether a client can defer a message, or requeue one with a delay.
+func canDelay(t Target, client string) bool {
+	_, noDeferral := t.Refuses(client, target.Defer)
+	_, noRequeueDelay := t.Refuses(client, target.RequeueDelay)
+	return !noDeferral || !noRequeueDelay
+}
+
+// limitByEpisodes limits the hazards that release 0.8.0 did not have, so that a gate that was green
+// for a scenario stays green.
+func (p Plan) limitByEpisodes(limit limiter) {
+	limit("The plan has no episode for it.", checker.HazardGracefulStop, checker.HazardDelayedMessages)
+}
+
 // hazardsOfPowerLoss lists the hazards that need a power loss.
 func hazardsOfPowerLoss() []string {
 	return []string{checker.HazardPowerLoss, checker.HazardClusterPowerLoss, checker.HazardDirectoryLoss, checker.HazardSyncError}
@@ -75,12 +93,15 @@ func (p Plan) limitByDocumentation(limit limiter) {
 	if Own(t) { // its unsafe settings exist only to be caught
 		return
 	}
-	ofCrash := append(hazardsOfPowerLoss(), checker.HazardNodeCrash, checker.HazardClusterCrash, checker.HazardWriteError)
+	ofCrash := append(hazardsOfPowerLoss(), checker.HazardNodeCrash, checker.HazardClusterCrash, checker.HazardWriteError, checker.HazardDelayedMessages)
 	limit(t.WhyFragile(target.FragileKill), ofCrash...)
 	limit(t.WhyFragile(target.FragileDirectory), checker.HazardDirectoryLoss)
 	limit(t.WhyFragile(target.FragileWrite), checker.HazardWriteError)
 	limit(t.WhyFragile(target.FragileSync), checker.HazardSyncError)
-	limit(lossyIn(t, target.BrokerEnded), append(ofCrash, checker.HazardPartition, checker.HazardLeaderChange, checker.HazardLongOutage)...)
+	limit(t.WhyFragile(target.FragileStop), checker.HazardGracefulStop)
+	limit(t.WhyFragile(target.FragileDelay), checker.HazardDelayedMessages)
+	limit(t.WhyFragile(target.FragileHandover), checker.HazardRedelivery)
+	limit(lossyIn(t, target.BrokerEnded), append(ofCrash, checker.HazardGracefulStop, checker.HazardPartition, checker.HazardLeaderChange, checker.HazardLongOutage)...)
 	limit(lossyIn(t, target.PowerWasLost), hazardsOfPowerLoss()...)
 	if r, unsynced := t.CannotSync(); unsynced {
 		limit("This release loses messages in a power loss: "+r.Why+".", hazardsOfPowerLoss()...)

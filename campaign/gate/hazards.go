@@ -26,7 +26,7 @@ func hazardsKey() form.Key {
 	}
 	return form.Key{
 		Path: "targets[].hazards", Shape: form.Drawn, Choices: choices,
-		About: "the hazards that the conclusive runs must have tested: a list of names, or all. all means each hazard that applies and that the campaign's world can produce, unless the system is documented not to survive it. whole-sweep requires a sweep with a result for every trial that files.skip does not leave out; all does not include it",
+		About: "the hazards that the conclusive runs must have tested: a list of names, or all. all means each hazard that applies and that the campaign's world can produce, unless the system is documented not to survive it. It includes graceful-stop and delayed-messages only if a plan has an episode for them. whole-sweep requires a sweep with a result for every trial that files.skip does not leave out; all does not include it",
 	}
 }
 
@@ -35,7 +35,18 @@ func hazardsOf(of []part) (sum []checker.Hazard) {
 	for _, s := range of {
 		sum = checker.AddHazards(sum, s.evidence.Hazards)
 	}
-	return sum
+	return checker.AddHazards(sum, unrecordedHazards(sum))
+}
+
+// unrecordedHazards returns the hazards that release 0.8.0 did not have, if only that release has
+// added to the sum. A later one lists graceful-stop for every broker.
+func unrecordedHazards(sum []checker.Hazard) []checker.Hazard {
+	isGracefulStop := func(h checker.Hazard) bool { return h.Name == checker.HazardGracefulStop }
+	if len(sum) == 0 || slices.ContainsFunc(sum, isGracefulStop) {
+		return nil
+	}
+	const limit = "Release 0.8.0, which ran the campaign, does not record it."
+	return []checker.Hazard{{Name: checker.HazardGracefulStop, Limit: limit}, {Name: checker.HazardDelayedMessages, Limit: limit}}
 }
 
 // checkHazards requires evidence of the hazards that the policy names.

@@ -14,12 +14,18 @@ const (
 	FragileDirectory Fragility = "directory-loss"     // a power loss that undoes changes of directories
 	FragileWrite     Fragility = "write-error"        // a failed write
 	FragileSync      Fragility = "sync-error"         // a failed sync, and then a power loss
+	FragileStop      Fragility = "graceful-stop"      // a graceful stop
+	FragileDelay     Fragility = "delayed-messages"   // a crash while a message is delayed
+	FragileHandover  Fragility = "redelivery"         // a consumer that dies and never returns
 	FragileTear      Fragility = "torn-write"         // a power loss that tears a write
 )
 
 // FragileHazards returns the hazards that a system file can list under promises.not.
 func FragileHazards() []string {
-	return []string{string(FragileKill), string(FragileBlackout), string(FragileDirectory), string(FragileWrite), string(FragileSync)}
+	return []string{
+		string(FragileKill), string(FragileBlackout), string(FragileDirectory), string(FragileWrite), string(FragileSync),
+		string(FragileStop), string(FragileDelay), string(FragileHandover),
+	}
 }
 
 // WhyFragile returns a sentence if the system is documented not to survive a fault, and "" otherwise.
