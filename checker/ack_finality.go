@@ -73,6 +73,9 @@ const finishFlushBound = 20_000_000
 // the leader. A redelivery may also come from the previous leader if the proof closely
 // followed an election.
 //
+// Deliveries prove nothing about a finish that the broker has refused, or had not answered when it
+// seemed to be processed.
+//
 // A clock fault on the broker stretches finishFlushBound, so counting restarts when the
 // fault ends.
 //
@@ -81,6 +84,7 @@ const finishFlushBound = 20_000_000
 type ackFinality struct {
 	run *run
 	findings
+	slowFinishes *slowFinishes
 	// Whether each broker has delivered a message, by broker number.
 	delivers []bool
 
@@ -236,12 +240,41 @@ func (p *ackFinality) proveEarlierFinishes(conn *connection, sent int64) {
 	for _, f := range a.served {
 		if f.servedAt+finishFlushBound > a.round {
 			kept = append(kept, f)
-		} else if p.reachedLeader(f, conn) {
+		} else if p.reachedLeader(f, conn) && p.wasTaken(f) {
 			p.prove(f.id.producer.open[f.id.counter], f.stream, conn.broker)
 		}
 	}
 	a.served = kept
 	a.round, a.roundAt = a.latest, p.run.now
+}
+
+// wasTaken reports whether the broker had taken a FIN when it seemed to be processed, as far as the
+// consumer knows.
+func (p *ackFinality) wasTaken(f finish) bool {
+	m := f.id.producer.open[f.id.counter]
+	if m == nil {
+		return true
+	}
+	x := p.slowFinishes.of(m.delivery(m.positions[0], f.stream.index))
+	return x == nil || x.taken <= f.servedAt
+}
+
+// noteSlowFinish withdraws the proof of a FIN, if the consumer's note that it is pending comes late.
+func (p *ackFinality) noteSlowFinish(s *stream, e *history.Event) {
+	by, counter := p.run.sender(e.ID)
+	if by == nil || e.What != history.NoteFinishPending {
+		return
+	}
+	m := by.open[counter]
+	if m == nil || m.topic != s.topic || len(m.positions) == 0 || m.positions[0] != fingerprint(e.Pos) {
+		return
+	}
+	finished := m.delivery(m.positions[0], s.index).finished
+	if a := &m.arrivals[s.slot]; finished > 0 && a.final > finished {
+		a.final = 0
+		p.proven--
+		p.beforeFailover = min(p.beforeFailover, p.proven)
+	}
 }
 
 // reachedLeader reports whether the leader that delivered a message must have received its

@@ -98,6 +98,8 @@ func New(cfg Config) *Checker {
 	c.phantoms.early = &c.early
 	c.hazards = newHazards(c.run)
 	c.topics.calls = &c.calls
+	c.refusals.recoveries = &c.recoveries
+	c.finality.slowFinishes = &c.guarantee.slowFinishes
 	c.loss = noDataLoss{outages: &c.hazards.outages, drain: &c.drain, recoveries: &c.recoveries, ordering: &c.ordering, during: make([]int64, len(c.run.faults.kinds))}
 	c.hazards.replicas = &c.loss.replicas
 	c.producing.each = make([]windowSends, len(c.run.producers))

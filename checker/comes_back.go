@@ -27,7 +27,7 @@ func declareComesBack() declaration {
 			Slug: ComesBack, Class: Liveness,
 			Statement:  "a broker does not crash or exit on its own, and is ready within the recovery bound after a restart",
 			Needs:      "a fault must stop a broker, and that broker must become ready again",
-			Exemptions: "a crash is never allowed, and damaged data does not justify a hang; a broker may exit gracefully or refuse to serve after a disk fault or damage to stored data, and its bound starts anew if another fault hits it during the restart",
+			Exemptions: "a crash is never allowed, and damaged data does not justify a hang; a broker may exit gracefully or refuse to serve after damage to stored data, or after a disk fault until its first start on the healed disk; its bound starts anew if another fault hits it during the restart",
 		},
 		causes: []Cause{
 			{ComesBack, causeBrokerAbsent, "ad84611b", nil, "a broker did not become ready or did not join its cluster"},
@@ -50,10 +50,14 @@ func declareComesBack() declaration {
 // justified only by a disk fault or possible loss of stored data. A broker restarted after
 // a fault must be ready within the recovery bound. If another disruption affects it meanwhile,
 // the bound starts anew when that ends.
+//
+// A disk fault justifies nothing in a process that started after it. A start that met failing
+// writes or syncs has no deadline, because the broker may need one restart on the healed disk.
 type comesBack struct {
 	run *run
 	findings
 	brokers      []brokerRecovery // Recovery state, by broker number.
+	restartedAt  []int64          // Time of the latest restart, by broker number; 0 if there was none.
 	recordsReady bool             // Whether this history has events for brokers becoming ready.
 	ready        int64            // Number of times a broker became ready after going down.
 }
@@ -105,6 +109,8 @@ func (p *comesBack) started(broker int, noEffect bool) {
 // restarted handles the harness's note of a restart. Until the broker is ready, a slow first
 // start explains why the workload does not recover.
 func (p *comesBack) restarted(broker int) {
+	p.restartedAt = grown(p.restartedAt, broker)
+	p.restartedAt[broker] = p.run.now
 	p.started(broker, false)
 	if b := p.of(broker); b.down && p.recordsReady && !b.joining.isOpen() {
 		b.joining = p.run.onBrokers.of(broker).open(rejoining, p.run.now)
@@ -121,6 +127,26 @@ func (p *comesBack) delivered(broker int, sent int64) {
 		b.starting.end(p.run.now)
 		p.run.allowSlowRecovery()
 	}
+}
+
+// diskFaultsMet returns the disk faults that the latest process of a broker has met.
+func (p *comesBack) diskFaultsMet(broker int) excuseCause {
+	p.restartedAt = grown(p.restartedAt, broker)
+	return p.run.onBrokers.since(broker, p.restartedAt[broker]+1, badDisk)
+}
+
+// mayBeStarting returns the excuse of a request that was sent while a restarted broker was not ready
+// yet, and still within its deadline.
+func (p *comesBack) mayBeStarting(sent int64) excuseCause {
+	for broker := range p.brokers {
+		if !p.awaited(&p.brokers[broker]) || p.run.boot == 0 {
+			continue
+		}
+		if d, _, _ := p.deadline(broker); !p.run.passed(d, sent) {
+			return slowStart
+		}
+	}
+	return 0
 }
 
 // limitStarts ends the workload's excuse for the restarts that have taken too long.
@@ -180,7 +206,7 @@ func (p *comesBack) awaited(b *brokerRecovery) bool {
 func (p *comesBack) deadline(broker int) (d deadline, by excuseCause, suspended bool) {
 	const of = anyDisruption &^ machineStall
 	since, all, ofPeers := p.brokers[broker].since, &p.run.onBrokers.any, (of &^ clockJump).when(!p.run.cfg.Available)
-	damaged := p.run.onBrokers.since(broker, since, damagedBroker)
+	damaged := p.run.onBrokers.since(broker, since, damagedBroker) | p.diskFaultsMet(broker)&diskError
 	from := max(since, p.run.onBrokers.lastEnd(broker, of), all.lastEnd(ofPeers))
 	d = deadline{from: from, allowed: p.run.cfg.Recovery, slack: restartAllowance(p.run.boot), on: p.run.onBrokers.of(broker)}
 	by = p.run.onBrokers.since(broker, since+1, of) | all.since(since+1, ofPeers) | damaged
@@ -242,6 +268,7 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 	if p.hangs(b, e) {
 		what, of = "had neither exited nor answered", of&^damagedBroker
 	}
+	of &^= badDisk &^ p.diskFaultsMet(broker)
 	if by := p.run.onBrokers.since(broker, e.T-failoverLag, of) | p.hinderedStart(broker, e); by != 0 {
 		p.excuse(by.when(!b.down || e.What == history.NoteAbsent)) // A broker that fails to start again and again is down only once.
 		return
@@ -286,10 +313,17 @@ func (p *comesBack) hangs(b *brokerRecovery, e *history.Event) bool {
 }
 
 // hinderedStart returns the disk or network faults during an attempt to start a broker, which
-// the event e ends. A system that promises availability must not crash even then.
+// the event e ends. A system that promises availability may then only exit because of its disk.
 func (p *comesBack) hinderedStart(broker int, e *history.Event) excuseCause {
 	since, own := p.of(broker).since, p.run.onBrokers.of(broker)
-	return (own.since(since, badDisk) | own.since(e.T-failoverLag, networkFault)).when(since > 0 && e.What != history.NoteAbsent && !p.run.cfg.Available)
+	if since == 0 || e.What == history.NoteAbsent {
+		return 0
+	}
+	onDisk := p.diskFaultsMet(broker)
+	if p.run.cfg.Available {
+		return onDisk.when(e.What == history.NoteExited) & diskError
+	}
+	return onDisk | own.since(e.T-failoverLag, networkFault)
 }
 
 func (p *comesBack) result() rawResult {

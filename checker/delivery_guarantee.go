@@ -125,7 +125,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 			lag = p.run.lossLag()
 		}
 		onPaths := p.run.laterOnPaths(lost, ways...)
-		timedOut := p.timeoutBeforeFinish(m, d, s, e)
+		timedOut := p.timeoutBeforeFinish(m, d, e)
 		p.run.suspect(&p.findings, lag, violation, func() excuseCause { return onPaths() | timedOut() })
 	}
 }

@@ -14,11 +14,13 @@ import (
 // failovers tracks the leaders, and the brokers that are cut off or down.
 type failovers struct {
 	run       *run
-	leaders   map[int]int // Broker number by group. A system without groups has the group 0.
-	changedAt int64       // Time when a leader was last replaced; 0 if none was.
-	anyAck    bool
-	unserved  int64 // Number of changes of leader since the latest ack.
-	changes   int64 // Number of those with an ack before and after them.
+	leaders   map[int]int   // Broker number by group. A system without groups has the group 0.
+	changedAt int64         // Time when a leader was last replaced; 0 if none was.
+	seenAt    map[int]int64 // Time of the latest sighting of each group's leader.
+	struckAt  []int64       // Time of the latest fault on each broker while the cluster served, by broker number.
+	ackedAt   int64         // Time of the latest ack; 0 if there was none.
+	unserved  int64         // Number of changes of leader since the latest ack.
+	changes   int64         // Number of those with an ack before and after them.
 
 	cuts       []*fault    // The active faults that sever a link between two brokers.
 	isolations []isolation // By broker number.
@@ -55,19 +57,42 @@ func (f *failovers) isLeader(broker int) bool {
 // for the change, which then shows no failover.
 func (f *failovers) led(group, broker int, counts bool) {
 	if f.leaders == nil {
-		f.leaders = map[int]int{}
+		f.leaders, f.seenAt = map[int]int{}, map[int]int64{}
 	}
 	former, known := f.leaders[group]
-	f.leaders[group] = broker
+	f.struckAt = grown(f.struckAt, former)
+	ledUntil := max(f.seenAt[group], f.struckAt[former])
+	f.leaders[group], f.seenAt[group] = broker, f.run.now
 	if !known || former == broker {
 		return
 	}
 	f.changedAt = f.run.now
-	if f.anyAck && counts {
+	if f.ackedAt > 0 && counts && f.keptRunning(ledUntil) {
 		f.unserved++
 	}
 	if former < len(f.isolations) && f.isolations[former].reached {
 		f.isolations[former].replaced = true
+	}
+}
+
+// keptRunning reports whether at least half of the brokers have run without a break since the given
+// time. Otherwise a new leader may come from their start, which even a cluster without failover has.
+func (f *failovers) keptRunning(since int64) bool {
+	ended := 0
+	for broker := 1; broker <= len(f.run.brokers); broker++ {
+		if f.run.onBrokers.of(broker).since(since, gone|connectionLost) != 0 {
+			ended++
+		}
+	}
+	return 2*ended <= f.run.nodes()
+}
+
+// recordStrike remembers a fault on a broker, if the cluster has served since any broker last came
+// back. Its leader is then known to have led until now, although the history names only changes.
+func (f *failovers) recordStrike(name string) {
+	if broker := f.run.brokers.of(name); f.ackedAt > f.run.onBrokers.any.lastEnd(gone|connectionLost) {
+		f.struckAt = grown(f.struckAt, broker)
+		f.struckAt[broker] = f.run.now
 	}
 }
 
@@ -81,21 +106,21 @@ func (f *failovers) attempted(p *producer) {
 		return
 	}
 	for broker := range f.isolations {
-		if x := &f.isolations[broker]; x.since > 0 && p.maySendTo(broker) {
+		if x := &f.isolations[broker]; x.since > 0 && f.maySendTo(p, broker) {
 			x.reached = true
 		}
 	}
 }
 
-// maySendTo reports whether the producer is connected to the broker, or has a client that chooses
-// the brokers itself.
-func (p *producer) maySendTo(broker int) bool {
-	namesBrokers := len(p.brokers) > 1
-	return !namesBrokers || broker < len(p.brokers) && p.brokers[broker]
+// maySendTo reports whether the producer is connected to the broker, or has a built-in client that
+// finds the leader itself.
+func (f *failovers) maySendTo(p *producer, broker int) bool {
+	findsLeader := !p.namesBrokers && !f.run.cfg.Hazards.ClientProgram
+	return findsLeader || broker < len(p.brokers) && p.brokers[broker]
 }
 
 func (f *failovers) acked() {
-	f.anyAck = true
+	f.ackedAt = f.run.now
 	f.changes += f.unserved
 	f.unserved = 0
 	f.absence.longestWait = f.absence.waited(f.run.now)
@@ -107,6 +132,8 @@ func (a minorityOutage) waited(now int64) int64 {
 }
 
 func (f *failovers) faultBegan(x *fault) {
+	f.recordStrike(x.target)
+	f.recordStrike(x.peer)
 	switch {
 	case x.cause&gone != 0:
 		f.down = append(f.down, x)

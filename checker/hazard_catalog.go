@@ -69,7 +69,7 @@ func Hazards() []HazardEntry {
 		Name: HazardPartition, Means: "the leader gets publishes while it is cut off from the majority, until it is replaced or the recovery bound has passed", Finds: "a leader that acknowledges alone",
 		Example: "{kind: partition, target: leader, shape: isolate, for: 15s, when: last}, with one producer for each broker", cluster: true,
 	}, {
-		Name: HazardLeaderChange, Means: "another broker becomes the leader, and publishes are acknowledged before and after that", Finds: "a broken or missing failover",
+		Name: HazardLeaderChange, Means: "another broker becomes the leader while at least half of the brokers keep running, and publishes are acknowledged before and after that", Finds: "a broken or missing failover",
 		Example: "{kind: kill, target: leader, for: 15s, when: last}", cluster: true,
 	}, {
 		Name: HazardLongOutage, Means: "a minority of the brokers stays down beyond the recovery bound while publishes go on", Finds: "a cluster that serves nobody without one node",
@@ -105,11 +105,12 @@ func FindHazard(name string) HazardEntry {
 // HazardScope says which hazards concern a run. It never makes a hazard count as tested. With the
 // zero value, every hazard applies that the history has enough brokers for.
 type HazardScope struct {
-	None         bool              // The run tests an application, and its result lists no hazards.
-	Nodes        int               // Number of brokers at the start; 0 if only the history shows it.
-	Independent  bool              // The brokers do not replicate, so a crash meets only the messages of that broker.
-	Inapplicable []string          // Hazards that the target cannot have, such as lease-expiry without leases.
-	Limits       map[string]string // For Hazard.Limit, by name.
+	None          bool              // The run tests an application, and its result lists no hazards.
+	Nodes         int               // Number of brokers at the start; 0 if only the history shows it.
+	Independent   bool              // The brokers do not replicate, so a crash meets only the messages of that broker.
+	ClientProgram bool              // The producers run the user's program, which is not known to find the leader.
+	Inapplicable  []string          // Hazards that the target cannot have, such as lease-expiry without leases.
+	Limits        map[string]string // For Hazard.Limit, by name.
 }
 
 // Hazard says whether a run, or several runs, tested one hazard.

@@ -36,10 +36,12 @@ const (
 	diskFull  = "1000 h fault disk-full broker-1 effective 9; 1500 h fault disk-full broker-1 ended 9;"
 	syncFails = "1000 h fault fsync-error broker-1 effective 9; 1500 h fault fsync-error broker-1 ended 9;"
 
-	firstLeads   = "50 h leads broker-1 what=leader; 60 p1 connected target=broker-1;"
-	secondLeads  = "3000 h leads broker-2 what=leader;"
-	leaderCutOff = "2000 h fault partition broker-1 effective 1 peer=broker-2; 2000 h fault partition broker-1 effective 1 peer=broker-3; 4000 h fault partition broker-1 ended 1;"
-	sendsMore    = "2500 p1 attempt 2; 2600 p1 fail 2; 2601 p1 gave-up 2;"
+	firstLeads    = "50 h leads broker-1 what=leader; 60 p1 connected target=broker-1;"
+	secondLeads   = "3000 h leads broker-2 what=leader;"
+	leaderCutOff  = "2000 h fault partition broker-1 effective 1 peer=broker-2; 2000 h fault partition broker-1 effective 1 peer=broker-3; 4000 h fault partition broker-1 ended 1;"
+	allExit       = "2000 h exited broker-1; 2100 h restarted broker-1; 2200 h exited broker-2; 2300 h restarted broker-2; 2400 h exited broker-3; 2500 h restarted broker-3;"
+	failoverLater = "5000 p1 attempt 2; 5001 p1 ack 2; 5002 o1 consume p1-2 @2; 6000 h fault kill broker-1 effective 7; 7000 h leads broker-2 what=leader; 8000 h fault kill broker-1 ended 7;"
+	sendsMore     = "2500 p1 attempt 2; 2600 p1 fail 2; 2601 p1 gave-up 2;"
 
 	deferred        = "1000 p1 attempt 2 defer=4000; 1001 p1 ack 2;"
 	deferredArrives = "6000 o1 consume p1-2 @2 target=broker-1;"
@@ -148,6 +150,10 @@ func TestHazardsFollowFromTheHistory(t *testing.T) {
 		{"no producer reaches the leader", 3, strings.Replace(firstLeads, "target=broker-1", "target=broker-2", 1) + leaderCutOff + sendsMore + secondLeads + deliveredAtOnce, "leader-change"},
 		{"a follower is cut off", 3, strings.Replace(firstLeads, "leads broker-1", "leads broker-2", 1) + strings.Replace(leaderCutOff, "4000", "7000", 1) + sendsMore + deliveredAtOnce, ""},
 		{"the leader keeps a majority", 5, firstLeads + leaderCutOff + sendsMore + secondLeads + deliveredAtOnce, "leader-change"},
+		{"the leader is killed and replaced", 3, firstLeads + killOne + secondLeads + deliveredAtOnce, "leader-change"},
+		{"another one leads after all were restarted", 3, firstLeads + killOne + killRest + secondLeads + deliveredAtOnce, ""},
+		{"another one leads after all have exited", 3, firstLeads + allExit + secondLeads + deliveredAtOnce, ""},
+		{"the leader outlasts a restart of all, and is replaced later", 3, firstLeads + killOne + killRest + deliveredAtOnce + failoverLater, "leader-change"},
 		{"a node stays down", 3, strings.Replace(killOne, "3000", "7000", 1) + sendsMore + deliveredAtOnce, "long-outage"},
 		{"a node stays down without sends", 3, strings.Replace(killOne, "3000", "7000", 1) + deliveredAtOnce, ""},
 
@@ -160,6 +166,25 @@ func TestHazardsFollowFromTheHistory(t *testing.T) {
 	} {
 		if got := testedHazards(hazardVerdict(t, hazardConfig(c.nodes), c.lines)); got != c.want {
 			t.Errorf("%s: tested %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestAClientProgramReachesOnlyTheBrokersThatItIsSeenConnectedTo(t *testing.T) {
+	const isolation = "50 h leads broker-1 what=leader;" + leaderCutOff + sendsMore + secondLeads + deliveredAtOnce
+	for _, c := range []struct {
+		program     bool
+		lines, want string
+	}{
+		{false, "", "partition leader-change"},
+		{true, "", "leader-change"},
+		{true, "60 p1 connected target=broker-2", "leader-change"},
+		{true, "60 p1 connected target=broker-1", "partition leader-change"},
+	} {
+		cfg := hazardConfig(3)
+		cfg.Hazards.ClientProgram = c.program
+		if got := testedHazards(hazardVerdict(t, cfg, isolation+c.lines)); got != c.want {
+			t.Errorf("%+v: tested %q", c, got)
 		}
 	}
 }

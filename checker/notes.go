@@ -143,6 +143,7 @@ func (c *Checker) note(e *history.Event) error {
 		s, _, err := c.reader(e)
 		if err == nil {
 			c.guarantee.slowFinishes.note(s, e)
+			c.finality.noteSlowFinish(s, e)
 		}
 		return err
 	case history.NoteKeyPut, history.NoteKeyDelete, history.NoteKeyAcked, history.NoteKeyRefused,

@@ -19,19 +19,21 @@ type producer struct {
 	compacted map[uint64]*block   // Compact summaries of all other messages, by sequence number / blockSize.
 	spare     []*message          // Free list of message structs for reuse.
 
-	brokers     []bool                   // Whether the producer is connected to each broker, by broker number.
-	newest      int                      // Broker of the most recent connection.
-	lastContact int64                    // Time of the latest connect or ack.
-	lastAck     struct{ sent, at int64 } // When the most recently acked send started, and when it was acked.
-	idleSince   []int64                  // By broker, the time since which the connection may have been unused; 0 if it is the producer's only one.
-	openTries   int                      // Number of sends since the last restart that have no outcome yet.
-	before      uint64                   // Highest sequence number among the fully tracked messages at the last restart; 0 if there were none.
-	sentinel    uint64                   // Sequence number of the producer's last message of the run; 0 if unknown.
-	request     request                  // The most recently started request.
+	brokers      []bool                   // Whether the producer is connected to each broker, by broker number.
+	namesBrokers bool                     // The history names the brokers that the producer connects to.
+	newest       int                      // Broker of the most recent connection.
+	lastContact  int64                    // Time of the latest connect or ack.
+	lastAck      struct{ sent, at int64 } // When the most recently acked send started, and when it was acked.
+	idleSince    []int64                  // By broker, the time since which the connection may have been unused; 0 if it is the producer's only one.
+	openTries    int                      // Number of sends since the last restart that have no outcome yet.
+	before       uint64                   // Highest sequence number among the fully tracked messages at the last restart; 0 if there were none.
+	sentinel     uint64                   // Sequence number of the producer's last message of the run; 0 if unknown.
+	request      request                  // The most recently started request.
 }
 
 // connected records whether the producer is connected to the broker.
 func (p *producer) connected(broker int, does bool) {
+	p.namesBrokers = p.namesBrokers || broker != anyBroker
 	p.brokers = grown(p.brokers, broker)
 	p.idleSince = grown(p.idleSince, broker)
 	if p.brokers[broker], p.idleSince[broker] = does, 0; !does {

@@ -21,7 +21,7 @@ func declareRefusals() declaration {
 			Slug: Refusals, Class: Safety,
 			Statement:  "the target does not refuse or ignore a send, or close a connection, unless there is a fault",
 			Needs:      "the history must have at least one event",
-			Exemptions: "errors are allowed for the length of the recovery bound after an admin operation or a fault on any broker or the client, and while a slow start extends that bound; a broker with damaged data may refuse until it shows that it is sound; the time for an answer starts when the producer's earlier sends are acked",
+			Exemptions: "errors are allowed for the length of the recovery bound after an admin operation or a fault on any broker or the client, and while a restarted broker is within the deadline that comes-back gives it; a broker with damaged data may refuse until it shows that it is sound; the time for an answer starts when the producer's earlier sends are acked",
 			Headline:   "A send was refused or not answered, or a connection was closed, without a cause",
 		},
 		causes: []Cause{
@@ -53,6 +53,7 @@ func declareRefusals() declaration {
 type refusals struct {
 	run *run
 	findings
+	recoveries  *comesBack
 	obligations int64 // Number of outcomes of sends, and of closed connections that were judged.
 	refused     int64
 	ended       int64 // Number of consumer connections that closed.
@@ -107,7 +108,7 @@ func (p *refusals) checkProducerError(by *producer, sent int64, ofMajority excus
 	excused := func() excuseCause {
 		return by.since(since, anyDisruption) | p.run.onBrokers.any.since(since, anyDisruption) | p.run.onWorkload.since(since, adminOperation) | p.run.onMajority(sent, ofMajority)
 	}
-	known := excused() | p.run.onWorkload.since(sent, slowStart)
+	known := excused() | p.run.onWorkload.since(sent, slowStart) | p.recoveries.mayBeStarting(sent)
 	for broker, connected := range by.brokers {
 		known |= p.run.onBrokers.since(broker, sent, damagedBroker.when(connected))
 	}

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"math"
 
 	"pestle/history"
@@ -9,11 +10,17 @@ import (
 // slowFinishes remembers the finishes that a broker did not take at once. Until a broker has taken
 // a finish, the message can still time out.
 type slowFinishes struct {
-	// The values are the times at which the broker took the finishes, or stillPending.
-	recent, older map[finishKey]int64
+	recent, older map[finishKey]*slowFinish // The latest finish with each key.
 }
 
-// finishKey identifies the delivery that a finish answers.
+// slowFinish is a finish that the broker was slow to take, or has refused.
+type slowFinish struct {
+	noted int64 // Time of the consumer's first note about it.
+	taken int64 // Time at which the broker took it, or stillPending.
+}
+
+// finishKey identifies the delivery that a finish answers. Several deliveries share one if the
+// system does not count them, or counts them wrongly. Only their times then tell them apart.
 type finishKey struct {
 	stream   int32
 	position uint64
@@ -33,40 +40,58 @@ const (
 func (f *slowFinishes) note(s *stream, e *history.Event) {
 	if f.recent == nil || len(f.recent) == keptSlowFinishes {
 		f.older = f.recent
-		f.recent = map[finishKey]int64{}
+		f.recent = map[finishKey]*slowFinish{}
 	}
-	taken := e.T
-	if e.What == history.NoteFinishPending {
-		taken = stillPending
+	key := finishKey{s.index, fingerprint(e.Pos), e.Attempts}
+	x := f.latest(key, 0)
+	if x == nil || e.What == history.NoteFinishPending {
+		x = &slowFinish{noted: e.T, taken: stillPending}
+		f.recent[key] = x
 	}
-	f.recent[finishKey{s.index, fingerprint(e.Pos), e.Attempts}] = taken
+	if e.What == history.NoteFinishTaken {
+		x.taken = e.T
+	}
 }
 
-func (f *slowFinishes) takenAt(key finishKey) (at int64, wasSlow bool) {
-	at, wasSlow = f.recent[key]
-	if !wasSlow {
-		at, wasSlow = f.older[key]
+// latest returns the latest slow finish with a key, or nil if none has been noted since the given time.
+func (f *slowFinishes) latest(key finishKey, since int64) *slowFinish {
+	x := cmp.Or(f.recent[key], f.older[key])
+	if x == nil || x.noted < since {
+		return nil
 	}
-	return at, wasSlow
+	return x
 }
+
+func finishKeyOf(d *delivery) finishKey { return finishKey{d.stream, d.position, int(d.attempts)} }
+
+// of returns the finish of d if that was slow, and otherwise nil.
+func (f *slowFinishes) of(d *delivery) *slowFinish { return f.latest(finishKeyOf(d), d.deliveredAt) }
 
 // finishedTooLate reports whether the broker has not taken the finish of d within the lease.
 func (p *deliveryGuarantee) finishedTooLate(d *delivery) bool {
-	taken, wasSlow := p.slowFinishes.takenAt(finishKey{d.stream, d.position, int(d.attempts)})
-	return wasSlow && (taken == stillPending || p.run.leaseOver(d.leased, taken))
+	x := p.slowFinishes.of(d)
+	return x != nil && (x.taken == stillPending || p.run.leaseOver(d.leased, x.taken))
 }
 
 // timeoutBeforeFinish returns a function that says whether the delivery d may have timed out before
 // the broker took its finish, and so explains the redelivery e. The evidence may follow the redelivery.
-func (p *deliveryGuarantee) timeoutBeforeFinish(m *message, d *delivery, s *stream, e *history.Event) func() excuseCause {
-	key := finishKey{s.index, fingerprint(e.Pos), int(d.attempts)}
+func (p *deliveryGuarantee) timeoutBeforeFinish(m *message, d *delivery, e *history.Event) func() excuseCause {
+	known, key := p.slowFinishes.of(d), finishKeyOf(d)
 	sent, leased, redelivered := m.firstAttempt(), d.leased, e.T
+	// A later note with the same key is about the redelivery, unless the first finish was too recent to be noted.
+	mayFollow := e.Attempts != key.attempts || d.finished == 0 || d.finished >= redelivered-crossingTime
 	return func() excuseCause {
-		taken, wasSlow := p.slowFinishes.takenAt(key)
+		x := known
+		if x == nil && mayFollow {
+			x = p.slowFinishes.latest(key, redelivered)
+		}
+		if x == nil {
+			return 0
+		}
 		began := leased
-		if taken >= redelivered-crossingTime { // The two may have crossed, so the broker may also have been slow to deliver.
+		if x.taken >= redelivered-crossingTime { // The two may have crossed, so the broker may also have been slow to deliver.
 			began = sent
 		}
-		return messageTimeout.when(wasSlow && p.run.leaseOver(began, min(taken, redelivered)))
+		return messageTimeout.when(p.run.leaseOver(began, min(x.taken, redelivered)))
 	}
 }

@@ -1,6 +1,9 @@
 package checker
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 func TestSlowFinishExplainsOnlyAPossibleTimeout(t *testing.T) {
 	const published = `
@@ -15,8 +18,9 @@ func TestSlowFinishExplainsOnlyAPossibleTimeout(t *testing.T) {
 		5900 o1 consume p1-1 @1
 		5910 o1 finish p1-1 @1`
 	const (
-		pending = "+ 530 o1 finish-pending p1-1 @1 attempts=1"
-		again   = "+ 6000 o1 consume p1-1 @1 attempts=2"
+		pending   = "+ 530 o1 finish-pending p1-1 @1 attempts=1"
+		uncounted = "+ 6000 o1 consume p1-1 @1 attempts=1"
+		again     = "+ 6000 o1 consume p1-1 @1 attempts=2"
 	)
 	forgetful := testConfig()
 	forgetful.Unpromised = map[string]string{AckFinality: "the system does not promise it"}
@@ -32,6 +36,9 @@ func TestSlowFinishExplainsOnlyAPossibleTimeout(t *testing.T) {
 		{"it was slow, but in time", prompt, []string{pending, "+ 900 o1 finish-taken p1-1 @1 attempts=1", again}, true},
 		{"no timeout can have passed", prompt, []string{pending, "+ 900 o1 consume p1-1 @1 attempts=2"}, true},
 		{"only the next finish was slow", prompt, []string{again, "+ 6030 o1 finish-pending p1-1 @1 attempts=2"}, true},
+		{"the next finish was slow, with the same count", prompt, []string{uncounted, "+ 6030 o1 finish-pending p1-1 @1 attempts=1"}, true},
+		{"both finishes were slow, with the same count", prompt, []string{pending, uncounted, "+ 6030 o1 finish-pending p1-1 @1 attempts=1"}, false},
+		{"an earlier finish was slow, with the same count", prompt, []string{pending, uncounted, "+ 12000 o1 consume p1-1 @1 attempts=1"}, true},
 		{"a late delivery's finish crossed the next", delayed, []string{"+ 5930 o1 finish-pending p1-1 @1 attempts=1", again}, false},
 		{"a late delivery's finish was taken well before", delayed, []string{"+ 5931 o1 finish-taken p1-1 @1 attempts=1", "+ 6400 o1 consume p1-1 @1 attempts=2"}, true},
 		{"a late delivery's finish was taken at once", delayed, []string{again}, true},
@@ -47,5 +54,29 @@ func TestSlowFinishExplainsOnlyAPossibleTimeout(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestLaterDeliveriesDoNotProveAFinishThatTheBrokerHasNotTaken(t *testing.T) {
+	base := script("0 h phase boot\n1 o1 connected target=broker-1\n6000 o1 consume p1-1 @1 attempts=2 target=broker-1")
+	for n := 1; n <= 8; n++ {
+		at := 100 * n
+		base += script(fmt.Sprintf("\n%d p1 attempt %d\n%d p1 ack %[2]d\n%[4]d o1 consume p1-%[2]d @%[2]d target=broker-1", at, n, at+1, at+2))
+	}
+	for name, c := range map[string]struct {
+		edits []string
+		fails bool
+	}{
+		"it was taken at once":     {fails: true},
+		"it was refused":           {edits: []string{"+ 103 o1 finish-pending p1-1 @1 attempts=1"}},
+		"the note came late":       {edits: []string{"+ 900 o1 finish-pending p1-1 @1 attempts=1"}},
+		"it was slow, but in time": {edits: []string{"+ 122 o1 finish-pending p1-1 @1 attempts=1", "+ 130 o1 finish-taken p1-1 @1 attempts=1"}, fails: true},
+	} {
+		v := verdictOf(t, testConfig(), base.edit(t, c.edits...).events(t))
+		for _, slug := range []string{AckFinality, DeliveryGuarantee} {
+			if fails := v.property(t, slug).Status == Fail; fails != c.fails {
+				t.Errorf("%s: %s fails is %v, want %v\n%s", name, slug, fails, c.fails, explain(v))
+			}
+		}
 	}
 }

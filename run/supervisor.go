@@ -26,19 +26,20 @@ type process struct {
 	hindered     bool  // the latest start came while another fault was active on the process
 
 	// The remaining fields describe brokers.
-	member      bool   // in the cluster; false for a new broker that has not joined and for a replaced or wiped one
-	givenUp     bool   // the run no longer waits for the broker to come back
-	caughtUp    bool   // the broker was wiped, and an audit has since found its replicas up to date
-	rebooting   bool   // restartCluster has killed the broker, and it has not been started again
-	diskDamaged bool   // the disk may have lost acknowledged data, so the broker may exclude itself from the cluster
-	retired     bool   // the process will not be started again
-	lagPolls    int    // consecutive status polls in which the broker lagged behind the others
-	replaces    string // name of the broker that this new broker is replacing; "" once it has joined
-	voter       bool   // counts towards the cluster's majority, even if it has lost its data
-	joining     bool   // the broker is being added to the cluster
-	leaving     bool   // the cluster has been asked to remove the broker
-	program     string // binary or version that the broker runs at its next start; see Effect.Program
-	runs        string // binary or version that the broker is running now
+	metFailingDisk bool   // disk operations may have failed during the latest start
+	member         bool   // in the cluster; false for a new broker that has not joined and for a replaced or wiped one
+	givenUp        bool   // the run no longer waits for the broker to come back
+	caughtUp       bool   // the broker was wiped, and an audit has since found its replicas up to date
+	rebooting      bool   // restartCluster has killed the broker, and it has not been started again
+	diskDamaged    bool   // the disk may have lost acknowledged data, so the broker may exclude itself from the cluster
+	retired        bool   // the process will not be started again
+	lagPolls       int    // consecutive status polls in which the broker lagged behind the others
+	replaces       string // name of the broker that this new broker is replacing; "" once it has joined
+	voter          bool   // counts towards the cluster's majority, even if it has lost its data
+	joining        bool   // the broker is being added to the cluster
+	leaving        bool   // the cluster has been asked to remove the broker
+	program        string // binary or version that the broker runs at its next start; see Effect.Program
+	runs           string // binary or version that the broker is running now
 
 	mayExitUntil int64 // until when a command fault that has ended may still make the broker exit
 	staleUntil   int64 // until when a start may fail because of a kill; see staleSession
@@ -77,6 +78,7 @@ func (m *Machine) start(p *process) {
 	}
 	p.runs, p.overdue, p.rebooting = p.program, false, false
 	p.hindered = slices.ContainsFunc(m.actions, func(a *action) bool { return a.on == p && !a.spec.Ends })
+	p.metFailingDisk = m.diskFails(p)
 	traced := m.watchStart(p)
 	m.do(Effect{Kind: Start, Process: p.Name, Program: p.program, Traced: traced})
 }
@@ -177,7 +179,11 @@ func (m *Machine) quarantined(p *process, why string) {
 // requested kind, is recorded as a failure of the process.
 func (m *Machine) exited(p *process, how End, words string) {
 	asAsked := p.asked && p.by == how
-	if !p.ready && !p.hindered && !asAsked {
+	switch {
+	case p.ready || asAsked:
+	case p.metFailingDisk || m.diskFails(p):
+		p.failures = 0
+	case !p.hindered:
 		p.failures++
 	}
 	unasked := !p.asked
@@ -243,6 +249,9 @@ func (m *Machine) supervise(p *process) {
 	if p.running && !p.ready && !p.asked && len(m.actions) > 0 {
 		p.since = m.activeTime() // the readiness timeout runs only while no fault is active
 	}
+	if p.running && !p.ready && m.diskFails(p) {
+		p.metFailingDisk = true
+	}
 	if p.asked && p.by == InOrder && m.obstructed(p) {
 		p.since = m.activeTime()
 	}
@@ -277,6 +286,8 @@ func (m *Machine) supervise(p *process) {
 		m.giveUp(a, faults.ReasonNoEffect)
 	case !p.ready && p.Role == faults.Application && (p.incarnations > 1 || p.Spare): // the check of its recovery reports this
 	case !p.ready && p.Role == faults.Application && m.application.startsAfter != nil: // the host limits a first start, by the number of services
+	case p.Role == faults.Broker && p.awaitsHealedStart():
+		m.restartOnHealedDisk(p)
 	case !p.ready && !p.retired && (p.overdue && len(m.actions) == 0 || m.timedOut(p.since, readyWithin)):
 		if p.Role != faults.Broker {
 			m.fail(p.Name + " did not start in time")

@@ -21,7 +21,7 @@ func (p Plan) HazardScope(world string) checker.HazardScope {
 	if !testsBroker(t, p.Workload) {
 		return checker.HazardScope{None: true}
 	}
-	scope := checker.HazardScope{Nodes: t.Size(), Limits: map[string]string{}}
+	scope := checker.HazardScope{Nodes: t.Size(), ClientProgram: p.HasClientProgram(), Limits: map[string]string{}}
 	limit := func(why string, hazards ...string) {
 		for _, name := range hazards {
 			if why != "" && scope.Limits[name] == "" && !slices.Contains(scope.Inapplicable, name) {

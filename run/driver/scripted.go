@@ -39,11 +39,22 @@ func (l *runner) startScripted(ctx context.Context) error {
 		return fmt.Errorf("create the log of the client program: %w", err)
 	}
 	l.scripted = &scriptedRun{Scripted: system, log: log, started: map[string]time.Time{}, wasReady: map[string]bool{}}
+	if named, ok := system.(*described.System); ok {
+		named.NameConsumers(l.consumersByChannel())
+	}
 	started, err := system.StartAdmin(ctx, l.nodes, l.Plan.Workload.Topic, log)
 	if err == nil {
 		l.system = started
 	}
 	return err
+}
+
+func (l *runner) consumersByChannel() map[string][]string {
+	names := map[string][]string{}
+	for _, c := range l.Plan.Workload.Consumers {
+		names[c.Channel] = append(names[c.Channel], c.Name)
+	}
+	return names
 }
 
 func (l *runner) logOfScripted(name string) string {

@@ -110,9 +110,14 @@ func (s *System) Version(_ context.Context, n systems.Node) string {
 	return cmp.Or(s.readiness[n.Name].version, "unknown")
 }
 
+// NameConsumers sets the consumers that Create names, by channel. Call it before StartAdmin.
+func (s *System) NameConsumers(byChannel map[string][]string) { s.consumers = byChannel }
+
 // Create implements systems.System.
 func (s *System) Create(ctx context.Context, n systems.Node, topic, channel string) error {
-	_, err := ask(ctx, s, n.Name, func(ctx context.Context) (struct{}, error) { return struct{}{}, s.admin.Create(ctx, n, topic, channel) })
+	_, err := ask(ctx, s, n.Name, func(ctx context.Context) (struct{}, error) {
+		return struct{}{}, s.admin.CreateFor(ctx, n, topic, channel, s.consumers[channel])
+	})
 	return err
 }
 

@@ -41,6 +41,8 @@ type System struct {
 	file   *target.Description
 	admin  external.Admin // set by StartAdmin
 
+	consumers map[string][]string // the names of each channel's consumers
+
 	mu        sync.Mutex
 	turns     map[string]chan struct{} // see ask
 	readiness map[string]readiness     // the latest answer to ready, by node name

@@ -43,7 +43,12 @@ func (a Admin) Ready(ctx context.Context, n systems.Node) (Readiness, error) {
 // Create creates a topic or, if channel is not "", a channel of the topic. The error wraps
 // systems.ErrRefused if the program says that retrying cannot help.
 func (a Admin) Create(ctx context.Context, n systems.Node, topic, channel string) error {
-	_, err := a.Call(ctx, Request{Op: OpCreate, Node: new(NodeOf(n)), Topic: topic, Channel: &channel})
+	return a.CreateFor(ctx, n, topic, channel, nil)
+}
+
+// CreateFor is like Create, and also names the consumers that will read the channel.
+func (a Admin) CreateFor(ctx context.Context, n systems.Node, topic, channel string, consumers []string) error {
+	_, err := a.Call(ctx, Request{Op: OpCreate, Node: new(NodeOf(n)), Topic: topic, Channel: &channel, Consumers: consumers})
 	if answer, ok := errors.AsType[*CallError](err); ok && answer.Refused {
 		return fmt.Errorf("%w: %w", systems.ErrRefused, err)
 	}

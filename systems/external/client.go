@@ -59,6 +59,9 @@ func Connect(ctx context.Context, program Program, o Options, config workload.Cl
 	c := &Client{Pipe: pipe, options: o, attempts: map[string]int{}}
 	if config.Channel == "" {
 		c.inner = adapter.NewProducer(report, c.publish)
+		if len(config.Brokers) > 1 {
+			go c.watchConnections(config.Brokers, adapter.NewLinks(report))
+		}
 		return c, nil
 	}
 	c.inner = adapter.NewConsumer(config, func(e workload.Event) {

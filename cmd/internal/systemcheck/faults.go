@@ -9,6 +9,7 @@ import (
 	"time"
 
 	properties "pestle/checker"
+	"pestle/systems/target"
 )
 
 // This file holds the steps that take a consumer or the nodes away.
@@ -21,6 +22,9 @@ func (c *checker) consumerExit() error {
 	first, err := r.sendAndReceive()
 	if err == nil {
 		err = r.pipe.Close()
+	}
+	if handsOver := c.Target.WhyFragile(target.FragileHandover) == ""; handsOver {
+		t.replaced++
 	}
 	if err == nil {
 		r, err = t.consume(r.channel)

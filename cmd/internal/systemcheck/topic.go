@@ -36,6 +36,7 @@ type topic struct {
 	lease    time.Duration
 	producer *external.Pipe
 	messages []*message
+	replaced int // how often a consumer has been replaced by one with another name
 }
 
 // message is a message that the check has made.
@@ -71,10 +72,14 @@ func (c *checker) openTopic(lease time.Duration) (*topic, *consumer, error) {
 // create creates channels. The name "" stands for the topic itself.
 func (t *topic) create(channels ...string) error {
 	for _, channel := range channels {
+		var consumers []string
+		if channel != "" {
+			consumers = []string{t.consumerOf(channel)}
+		}
 		turn := 0
 		err := t.eventually(t.Patience, func() error {
 			turn++
-			err := t.admin.Create(t.ctx, t.site.Nodes[(turn-1)%len(t.site.Nodes)], t.name, channel)
+			err := t.admin.CreateFor(t.ctx, t.site.Nodes[(turn-1)%len(t.site.Nodes)], t.name, channel, consumers)
 			failure := failedCall(err, "create", fmt.Sprintf(`no error for "topic": %q, "channel": %q`, t.name, channel),
 				`Create the topic if "channel" is empty, and otherwise the channel. Answer without an error if it exists already, or if the system creates it on first use.`)
 			if f, ok := errors.AsType[*finding](failure); ok {
@@ -89,6 +94,11 @@ func (t *topic) create(channels ...string) error {
 	return nil
 }
 
+// consumerOf returns the name of a channel's consumer.
+func (t *topic) consumerOf(channel string) string {
+	return fmt.Sprintf("consumer-%s-%s-%d", t.name, channel, t.replaced+1)
+}
+
 // startClient starts a producer, or a consumer of a channel.
 func (t *topic) startClient(channel string) (*external.Pipe, error) {
 	hello := &external.Hello{
@@ -100,7 +110,7 @@ func (t *topic) startClient(channel string) (*external.Pipe, error) {
 	}
 	request := external.Request{Hello: hello, Topic: t.name}
 	if channel != "" {
-		hello.Role, hello.Name = external.RoleConsumer, "consumer-"+strconv.Itoa(len(t.clients)+1)
+		hello.Role, hello.Name = external.RoleConsumer, t.consumerOf(channel)
 		hello.Channels, hello.InFlight, hello.Consumed, request.Channel = nil, inFlight, []string{}, &channel
 	}
 	p, err := external.Start(t.ctx, t.program, request, nil)
