@@ -1,6 +1,7 @@
 package process
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -158,6 +159,21 @@ func (c *child) sendCommand(line string) error {
 	}
 	if _, err := io.WriteString(c.stdin, line+"\n"); err != nil {
 		return fmt.Errorf("send the command %q to %s: %w", line, c.name, err)
+	}
+	return nil
+}
+
+// run runs a system command in the children's mount namespace and waits for it to exit.
+func (n *spawner) run(args ...string) error {
+	var output bytes.Buffer
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Stdout, cmd.Stderr = &output, &output
+	err := n.do(cmd.Start)
+	if err == nil {
+		err = cmd.Wait()
+	}
+	if err != nil {
+		return fmt.Errorf("%q: %w: %s", args, err, bytes.TrimSpace(output.Bytes()))
 	}
 	return nil
 }

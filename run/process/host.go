@@ -57,10 +57,10 @@ type Host struct {
 
 	places map[string]place // of the application's instances, by name
 
-	volumes      map[string]*volume // dedicated volumes, by broker name
-	losses       ondisk.Losses      // what the disks held when they lost power
-	powerLossErr error              // why power-loss faults are unavailable
-	diskFaultErr error              // why disk faults are unavailable
+	volumes      map[string]*inject.Volume // dedicated volumes, by broker name
+	losses       ondisk.Losses             // what the disks held when they lost power
+	powerLossErr error                     // why power-loss faults are unavailable
+	diskFaultErr error                     // why disk faults are unavailable
 
 	mu       sync.Mutex
 	children map[string]*child
@@ -142,14 +142,9 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 // fault.
 func (h *Host) makeVolumes() {
 	loses := slices.ContainsFunc(h.layout.Plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss })
-	h.volumes = map[string]*volume{}
+	h.volumes = map[string]*inject.Volume{}
 	for _, p := range h.layout.Processes {
-		var fails, posix bool
-		for _, f := range h.layout.Plan.Faults {
-			if f.Target == p.Name || faults.IsSelector(f.Target) {
-				fails, posix = fails || needsFUSE(f), posix || f.Model != ""
-			}
-		}
+		fails, posix := inject.FUSENeeds(h.layout.Plan.Faults, p.Name)
 		if p.Role != faults.Broker || h.external[p.Name] != nil || !loses && !fails {
 			continue
 		}
@@ -159,22 +154,16 @@ func (h *Host) makeVolumes() {
 				return
 			}
 		}
-		v := &volume{dir: h.dataDir(p.Name), posix: posix, strictSetup: h.layout.Plan.Target.Description != nil}
+		v := &inject.Volume{Dir: h.dataDir(p.Name), InNamespace: h.spawner.do, StrictSetup: h.layout.Plan.Target.Description != nil}
 		h.volumes[p.Name] = v
 		if loses && h.powerLossErr == nil {
-			h.powerLossErr = h.spawner.addDisk(v)
+			h.powerLossErr = v.AddDisk()
 		}
 		if fails && h.diskFaultErr == nil {
-			v.disk = disk.NewLoose()
-			if h.diskFaultErr = h.spawner.cover(v); h.diskFaultErr != nil {
-				v.disk = nil
-			}
+			h.diskFaultErr = v.AddFaults(posix)
 		}
 	}
 }
-
-// needsFUSE reports whether f needs the fault-injecting file system.
-func needsFUSE(f faults.Fault) bool { return disk.Does(f.Kind) && !f.FailsCall() || f.Model != "" }
 
 func (h *Host) add(name string, command systems.Command) *child {
 	c := &child{name: name, pod: name, Command: command, log: h.logOf(name)}
@@ -206,7 +195,7 @@ func (h *Host) Start(process string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	c := h.children[process]
-	h.volumes[process].idle(false)
+	h.volumes[process].Idle(false)
 	program, err := h.spawner.start(c, h.bridge)
 	if err != nil {
 		return err
@@ -227,7 +216,7 @@ func (h *Host) Start(process string) error {
 // because power loss during the first boot is not under test.
 func (h *Host) syncVolumes() {
 	for _, v := range h.volumes {
-		_ = v.endSetup() // disk errors are left for the broker to detect
+		_ = v.EndSetup() // disk errors are left for the broker to detect
 	}
 }
 
@@ -295,7 +284,7 @@ func (h *Host) endTree(c *child, leader *os.ProcessState) (killedLater bool) {
 			_, killedLater = signals()
 		}
 	}
-	h.volumes[c.name].idle(true)
+	h.volumes[c.name].Idle(true)
 	c.tree.Close()
 	return killedLater
 }
@@ -324,7 +313,7 @@ func (h *Host) Signal(process string, s syscall.Signal) error {
 	tree := c.tree
 	h.mu.Unlock()
 	if s == syscall.SIGKILL {
-		h.volumes[process].idle(true)
+		h.volumes[process].Idle(true)
 	}
 	if err != nil || s != syscall.SIGSTOP {
 		return err
@@ -356,7 +345,7 @@ func (h *Host) LastWords(process string) (words string, crash bool) {
 // LoseData implements driver.Host.
 func (h *Host) LoseData(broker string) error {
 	if v := h.volumes[broker]; v != nil {
-		return h.spawner.run("find", v.dir, "-mindepth", "1", "-delete")
+		return h.spawner.run("find", v.Dir, "-mindepth", "1", "-delete")
 	}
 	return rundir.EmptyData(h.dataDir(broker))
 }
@@ -375,7 +364,7 @@ func (h *Host) Can(f faults.Fault) (why string) {
 		if err := vdso.Can(); err != nil {
 			return err.Error()
 		}
-	case needsFUSE(f) && f.Kind != faults.PowerLoss && h.diskFaultErr != nil:
+	case inject.NeedsFUSE(f) && f.Kind != faults.PowerLoss && h.diskFaultErr != nil:
 		return "disk faults need a FUSE mount for each broker, which requires root and /dev/fuse (modprobe fuse): " + h.diskFaultErr.Error()
 	case f.Kind == faults.PowerLoss && h.powerLossErr != nil:
 		return "power-loss faults need a disk for each broker, which requires root and loop devices: " + h.powerLossErr.Error()
@@ -420,7 +409,7 @@ func (h *Host) Close() error {
 		if err := c.signal(syscall.SIGKILL); !errors.Is(err, os.ErrProcessDone) {
 			errs = append(errs, err)
 		}
-		h.volumes[c.name].idle(true)
+		h.volumes[c.name].Idle(true)
 	}
 	h.mu.Unlock()
 	gone := make(chan struct{})
@@ -434,7 +423,7 @@ func (h *Host) Close() error {
 		errs = append(errs, fmt.Errorf("some processes are still running %v after they were killed", goneWithin))
 	}
 	for _, v := range h.volumes {
-		errs = append(errs, h.spawner.release(v))
+		errs = append(errs, v.Release())
 	}
 	errs = append(errs, h.bridge.close(), h.releasePlaces())
 	h.spawner.close()

@@ -33,11 +33,7 @@ func (h *Host) clocksOf(ctx context.Context, process string) (*vdso.Clocks, int,
 // reportDiskEffects reports the disk faults that had taken effect on a broker when it
 // exited. They may be the cause of the exit.
 func (h *Host) reportDiskEffects(broker string) {
-	v := h.volumes[broker]
-	if v == nil || v.disk == nil {
-		return
-	}
-	for _, f := range v.disk.Faults() {
+	for _, f := range h.volumes[broker].ActiveFaults() {
 		if f.Bites > 0 {
 			h.dispatcher.Report(driver.Actuation{Ref: f.Ref, On: []driver.Link{{Process: broker}}, At: stream.Now()})
 		}
