@@ -367,7 +367,7 @@ func checkHistory(dir string, run reports.Run, plan scenarios.Plan, config check
 	if err != nil {
 		return Inspection{}, err
 	}
-	verdict := withoutEmptyPowerLosses(run, trustedVerdict(run, check.Verdict()))
+	verdict := withDiskGaps(run, trustedVerdict(run, check.Verdict()))
 	run.Faults, found.Warnings = savedFaultSummary(dir, plan, tally, check)
 	for _, place := range saved.Torn() {
 		warning := fmt.Sprintf("%s: the last line is cut off and was not checked", place)

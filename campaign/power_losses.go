@@ -39,6 +39,31 @@ func addWorldNotes(run *reports.Run, plan scenarios.Plan, v checker.Verdict, not
 	}
 }
 
+// withDiskGaps returns the verdict with the hazards that follow from the gaps of the run's disks.
+func withDiskGaps(run reports.Run, v checker.Verdict) checker.Verdict {
+	return withoutMissingDiskFaults(run, withoutEmptyPowerLosses(run, v))
+}
+
+// withoutMissingDiskFaults returns the verdict with a limit on the hazards that need the FUSE file system, if
+// the run's subject says that the engine could not provide it.
+func withoutMissingDiskFaults(run reports.Run, v checker.Verdict) checker.Verdict {
+	if run.Subject == nil {
+		return v
+	}
+	at := slices.IndexFunc(run.Subject.Gaps, func(g gap.Gap) bool { return g.Name == ondisk.GapNoFaults })
+	if at < 0 {
+		return v
+	}
+	needFUSE := []string{checker.HazardWriteError, checker.HazardSyncError, checker.HazardDirectoryLoss}
+	v.Hazards = slices.Clone(v.Hazards)
+	for i, h := range v.Hazards {
+		if h.Limit == "" && slices.Contains(needFUSE, h.Name) {
+			v.Hazards[i].Limit = run.Subject.Gaps[at].Sentence()
+		}
+	}
+	return v
+}
+
 // withoutEmptyPowerLosses returns the verdict with no hazard of a power loss tested, if the run's
 // subject says that no disk held messages.
 func withoutEmptyPowerLosses(run reports.Run, v checker.Verdict) checker.Verdict {

@@ -151,7 +151,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	run.Faults = reports.NewFaultSummary(plan.Faults, how.faults, check.ContradictedFaults())
 	verdict := trustedVerdict(run, check.Verdict())
 	addWorldNotes(&run, plan, verdict, how.notes)
-	return conclude(o, run, plan, withoutEmptyPowerLosses(run, verdict), err)
+	return conclude(o, run, plan, withDiskGaps(run, verdict), err)
 }
 
 // conclude writes the verdict and reports of a finished run. err is the harness failure, if

@@ -52,6 +52,7 @@ func (g *podGroup) killAll() error {
 	g.background.Wait() // no container starts after this
 	ctx, cancel := context.WithTimeout(context.Background(), callWithin)
 	defer cancel()
+	g.disks.release(ctx)
 	_ = parallel(g.pods, func(p *pod) error { return g.engine.api.ContainerKill(ctx, p.process.id, "KILL") }) // most have exited
 	return g.disconnect()
 }

@@ -7,10 +7,12 @@ import (
 	"os"
 	"path/filepath"
 
+	"pestle/compose/internal/holder"
 	"pestle/compose/internal/stack"
 	"pestle/faults"
 	"pestle/faults/agent"
 	"pestle/faults/control"
+	"pestle/faults/disk"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/systems/target"
@@ -28,6 +30,8 @@ type Diagnosis struct {
 	Compose   string `json:"compose,omitempty"`    // the version of the Compose command
 	NoCompose string `json:"no_compose,omitempty"` // why there is none
 	NoDisks   string `json:"no_disks,omitempty"`   // why the volumes of a Compose project cannot lose power
+
+	NoDiskFaults string `json:"no_disk_faults,omitempty"` // why those volumes cannot get disk faults
 }
 
 // KindHere states whether a kind of fault can be injected on this engine.
@@ -39,7 +43,7 @@ type KindHere struct {
 }
 
 // Diagnose tests the prerequisites of a run in Docker: the engine, the binary, the image, a
-// network, one sidecar container for network faults, and one loop device.
+// network, one sidecar container for network faults, and one disk.
 // It removes everything it created
 // before returning. An error means that runs in Docker are not possible here; the Diagnosis
 // then holds the results so far.
@@ -97,9 +101,12 @@ func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 		words, _ := driver.LastWords(trial.log.Name())
 		return fmt.Errorf("start a network agent: %w; its log ends: %s", err, words)
 	}
-	if _, err := h.objects.startDisks(ctx, 1, ""); err != nil {
-		d.NoDisks = err.Error()
+	held, err := h.objects.startDisks(ctx, []holder.Layers{{Faults: true}}, "")
+	d.NoDiskFaults = held.noFaults
+	if err != nil {
+		d.NoDisks, d.NoDiskFaults = err.Error(), lacksLoopDevices(err)
 	}
+	h.disks.noFaults = d.NoDiskFaults
 	d.Abilities = trial.report.Abilities
 	for _, spec := range faults.Kinds() {
 		if !spec.In(scenarios.WorldDocker) {
@@ -133,6 +140,8 @@ func (h *Host) targetsOf(kind faults.Kind) string {
 		return own + ", and volumes that can lose power"
 	case spec.Class == faults.OfClock && (clockInjector{group: h.podGroup}).unavailable(faults.Fault{Kind: kind}) == "":
 		return own + ", and brokers that are installed here"
+	case disk.Does(kind) && h.disks.noFaults == "":
+		return own + ", and brokers on volumes that can lose power"
 	case control.Carries(kind):
 		return own
 	}

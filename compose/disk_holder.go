@@ -1,111 +1,107 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/mount"
 
-	"pestle/internal/loopdisk"
-	"pestle/internal/ondisk"
+	"pestle/compose/internal/holder"
 )
 
-// This file is the container that holds the disks of a run. It is the only one with CAP_SYS_ADMIN.
+// This file creates the container that holds the disks of a run. It is the only one with CAP_SYS_ADMIN.
 
-const (
-	// disksName ends the container's name. It outlives a killed harness, because a device's number is
-	// reused while a volume may still name it.
-	disksName = "loop.disks"
+// disksName ends the container's name. It outlives a killed harness, because a device's number is
+// reused while a volume may still name it.
+const disksName = "loop.disks"
 
-	disksDir    = "/disks" // its volume, which has the disks' space and the links to their devices
-	disksCopies = "/data"  // the brokers' data directories on this machine, if it has them
-)
-
-// deviceLink returns the symbolic link to a disk's current device, given a path of the volume at disksDir.
-func deviceLink(dir, disk string) string { return filepath.Join(dir, disk+".device") }
-
-// serveDisks runs in that container. A line is a verb, the number of a disk, and for some verbs the name
-// of a directory in disksCopies.
-func serveDisks(in io.Reader, out io.Writer) error {
-	disks := map[string]*loopdisk.Disk{}
-	return answerLines(in, out, func(line string) (answer string, err error) {
-		words := strings.Fields(line)
-		verb, name, dir := words[0], words[1], filepath.Join(disksCopies, words[len(words)-1])
-		d := disks[name]
-		switch verb {
-		case "load":
-			return "", d.Load(dir)
-		case "save":
-			return "", d.Save(dir)
-		case "wipe":
-			return "", d.Wipe()
-		case "sync":
-			return "", d.EndSetup()
-		case "survey":
-			return strconv.Itoa(int(ondisk.Survey(d.Root(), d.SetupEnded()))), nil
-		case "attach":
-			d, err = loopdisk.New(disksDir)
-			disks[name] = d
-		case "cut":
-			err = d.CutPower()
-		}
-		if err != nil {
-			return "", err
-		}
-		link := deviceLink(disksDir, name)
-		return "", errors.Join(os.Symlink(d.Device(), link+".new"), os.Rename(link+".new", link))
-	})
+// heldDisks describes the disks of a holder.
+type heldDisks struct {
+	options  []map[string]string // by the number of a disk, the options with which the local driver mounts it
+	noFaults string              // a clause that says why the disks that need the FUSE file system lack it, or ""
 }
 
-// startDisks starts the container that holds the disks, and returns the paths of their devices on the
-// engine's machine. It can load and save the directories in copies, unless that is "".
-func (o *runObjects) startDisks(ctx context.Context, count int, copies string) (devices []string, err error) {
+// startDisks starts the container that holds the disks, which must be numbered from 0. It can load and
+// save the directories in copies, unless that is "".
+func (o *runObjects) startDisks(ctx context.Context, disks []holder.Layers, copies string) (held heldDisks, err error) {
+	volume, err := o.startHolder(ctx, copies)
+	if err != nil {
+		return held, err
+	}
+	client, err := o.dialHolder(ctx)
+	if err != nil {
+		return held, err
+	}
+	defer client.Close()
+	for _, layers := range disks {
+		added, err := client.Add(ctx, layers)
+		if err != nil {
+			return heldDisks{}, err
+		}
+		held.options = append(held.options, map[string]string{"type": added.FileSystem, "device": holder.Link(volume, layers.Disk)})
+		held.noFaults = cmp.Or(held.noFaults, added.NoFaults)
+	}
+	if held.noFaults != "" {
+		held.noFaults = "the engine's machine needs Linux 5.15 and the module fuse (" + held.noFaults + ")"
+	}
+	return held, nil
+}
+
+// startHolder returns the path of the holder's volume on the engine's machine.
+func (o *runObjects) startHolder(ctx context.Context, copies string) (volume string, err error) {
+	const loopDevices, fuseDevice = "b 7:* rwm", "c 10:229 rwm"
 	host := o.hardened(container.HostConfig{
-		NetworkMode: "none", CapAdd: []string{"SYS_ADMIN", "MKNOD", "DAC_OVERRIDE"},
-		Mounts: []mount.Mount{{Type: mount.TypeVolume, Target: disksDir}},
+		NetworkMode: "none",
+		CapAdd:      []string{"SYS_ADMIN", "MKNOD", "DAC_OVERRIDE", "CHOWN", "FOWNER", "FSETID"}, // the last four let it act for any user of a broker
+		Mounts:      []mount.Mount{{Type: mount.TypeVolume, Target: holder.Dir}},
 		Resources: container.Resources{
 			Devices:           []container.DeviceMapping{{PathOnHost: "/dev/loop-control", PathInContainer: "/dev/loop-control", CgroupPermissions: "rw"}},
-			DeviceCgroupRules: []string{"b 7:* rwm"},
+			DeviceCgroupRules: []string{loopDevices, fuseDevice},
 		},
 	})
 	if copies != "" {
-		host.CapAdd = append(host.CapAdd, "CHOWN", "FOWNER")
-		host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: copies, Target: disksCopies})
+		host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: copies, Target: holder.Copies})
 	}
 	host.SecurityOpt = append(host.SecurityOpt, "apparmor=unconfined") // the default profile forbids mounts
-	made, err := o.engine.api.ContainerCreate(ctx, &container.Config{Image: o.image, Cmd: []string{InsideCommand, disksTask}, Labels: o.labels, OpenStdin: true}, host, nil, nil, o.name(disksName))
+	host.LogConfig = container.LogConfig{Type: "none"}                 // its output is its answers
+	config := &container.Config{Image: o.image, Cmd: []string{InsideCommand, disksTask}, Labels: o.labels, OpenStdin: true}
+	made, err := o.engine.api.ContainerCreate(ctx, config, host, nil, nil, o.name(disksName))
 	if err == nil {
 		err = o.engine.start(ctx, made.ID)
 	}
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	streams, err := o.engine.attach(ctx, made.ID)
-	if err != nil {
-		return nil, err
-	}
-	defer streams.Close()
 	seen, err := o.engine.api.ContainerInspect(ctx, made.ID)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	volume := slices.IndexFunc(seen.Mounts, func(m container.MountPoint) bool { return m.Destination == disksDir })
-	if volume < 0 {
-		return nil, errors.New("the engine does not say where it keeps a volume")
+	at := slices.IndexFunc(seen.Mounts, func(m container.MountPoint) bool { return m.Destination == holder.Dir })
+	if at < 0 {
+		return "", errors.New("the engine does not say where it keeps a volume")
 	}
-	holder := newDialogue(streams)
-	for number := range count {
-		if _, err := holder.ask(ctx, "attach", number); err != nil {
-			return nil, err
-		}
-		devices = append(devices, deviceLink(seen.Mounts[volume].Source, strconv.Itoa(number)))
+	return seen.Mounts[at].Source, nil
+}
+
+// dialHolder connects to the container that holds the disks.
+func (o *runObjects) dialHolder(ctx context.Context) (*holder.Client, error) {
+	streams, err := o.engine.attach(ctx, o.name(disksName))
+	if err != nil {
+		return nil, fmt.Errorf("attach to the container of the disks: %w", err)
 	}
-	return devices, nil
+	return holder.NewClient(struct {
+		io.Reader
+		io.WriteCloser
+	}{standardOutput(streams), streams.Conn}), nil
+}
+
+// releaseDisks ends the faults of a holder's disks, so that the containers that use them can be killed.
+func (e *Engine) releaseDisks(ctx context.Context, name string) {
+	_ = e.api.ContainerKill(ctx, name, strconv.Itoa(int(holder.ReleaseSignal))) // a holder that has exited blocks nothing
 }

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/filters"
 
+	"pestle/compose/internal/holder"
 	"pestle/compose/internal/stack"
 	"pestle/faults"
 	"pestle/internal/gap"
@@ -23,22 +23,40 @@ import (
 
 // This file cuts the power of the volumes of a project's service, or of an installed broker.
 
-// attachDisks gives a disk to each volume that can lose power.
+// attachDisks gives a disk to each volume that can fail or lose power.
 func (r *launcher) attachDisks(ctx context.Context, model *stack.Model) error {
+	disks := make([]holder.Layers, len(model.Disks))
+	for number := range disks {
+		disks[number].Disk = number
+	}
+	losesPower := false
 	for _, p := range scenarios.Cast(r.Plan) {
-		if stack.LosesPower(r.Plan, p) && !slices.ContainsFunc(model.Units, func(u stack.Unit) bool { return u.Process == p.Name && len(u.Disks) > 0 }) {
+		at := slices.IndexFunc(model.Units, func(u stack.Unit) bool { return u.Process == p.Name && len(u.Disks) > 0 })
+		if at >= 0 {
+			for _, number := range model.Units[at].Disks {
+				disks[number] = layersOf(r.Plan, p, number)
+			}
+		} else if stack.LosesPower(r.Plan, p) {
 			return fmt.Errorf("the service %s cannot lose power, because it has no writable volume to itself; name its data directory, as in compose.data: {%[1]s: /var/lib/data}", r.Plan.ServiceOf(p))
 		}
+		losesPower = losesPower || stack.LosesPower(r.Plan, p)
 	}
-	if len(model.Disks) == 0 {
+	if len(disks) == 0 {
 		return nil
 	}
-	devices, err := r.objects.startDisks(ctx, len(model.Disks), "")
-	if err != nil {
+	held, err := r.objects.startDisks(ctx, disks, "")
+	switch {
+	case err != nil && losesPower:
 		return errNoDisks(err)
+	case err != nil:
+		held.noFaults = lacksLoopDevices(err)
+		for i := range r.task.Units {
+			r.task.Units[i].Disks = nil
+		}
 	}
-	for i, device := range devices {
-		model.SetDisk(i, device)
+	r.task.NoDiskFaults = held.noFaults
+	for number, options := range held.options {
+		model.SetDisk(number, options)
 	}
 	return nil
 }
@@ -49,53 +67,98 @@ func errNoDisks(cause error) error {
 
 // diskSet is the harness's side of the container that holds the disks.
 type diskSet struct {
-	group  *podGroup
-	losses ondisk.Losses
-	dark   sync.Map // the pods that have not been started since they lost power
+	group    *podGroup
+	noFaults string // see heldDisks
+	losses   ondisk.Losses
+	dark     sync.Map // the pods that have not been started since they lost power
 
 	mu     sync.Mutex
-	holder *dialogue // nil until it is needed
+	holder *holder.Client // nil until it is needed
 }
 
-// ask sends a line to that container; see serveDisks.
-func (d *diskSet) ask(ctx context.Context, words ...any) (string, error) {
+func (d *diskSet) dial(ctx context.Context) (_ *holder.Client, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.holder == nil {
-		streams, err := d.group.engine.attach(ctx, d.group.objects.name(disksName))
-		if err != nil {
-			return "", fmt.Errorf("attach to the container of the disks: %w", err)
-		}
-		d.holder = newDialogue(streams)
+		d.holder, err = d.group.objects.dialHolder(ctx)
 	}
-	return d.holder.ask(ctx, words...)
+	return d.holder, err
 }
 
-// apply does one of the verbs of serveDisks to each disk of some pods.
-func (d *diskSet) apply(ctx context.Context, verb string, pods ...*pod) error {
+// apply calls the holder for each disk of a pod. The verb is for an error.
+func (d *diskSet) apply(ctx context.Context, verb string, p *pod, call func(*holder.Client, context.Context, int) error) error {
 	defer runclock.Hold()()
-	for _, p := range pods {
-		for _, number := range p.disks {
-			if _, err := d.ask(ctx, verb, number, p.Name); err != nil {
-				return fmt.Errorf("%s a disk of %s: %w", verb, p.Name, err)
-			}
+	for _, number := range slices.Sorted(maps.Values(p.disks)) {
+		client, err := d.dial(ctx)
+		if err == nil {
+			err = call(client, ctx, number)
+		}
+		if err != nil {
+			return fmt.Errorf("%s a disk of %s in the container %s: %w", verb, p.Name, d.group.objects.name(disksName), err)
 		}
 	}
 	return nil
 }
 
-// cutPower freezes a process, so that it sees no failed write, and drops its unsynced data. The caller
-// must kill it.
-func (d *diskSet) cutPower(ctx context.Context, p *pod) (evidence string, err error) {
-	if err := p.process.freeze(ctx, true); err != nil {
+// endSetup makes the files on all disks durable.
+func (d *diskSet) endSetup(ctx context.Context) error {
+	return parallel(d.group.pods, func(p *pod) error { return d.apply(ctx, "sync", p, (*holder.Client).EndSetup) })
+}
+
+// release ends all disk faults for good, so that the brokers can be killed.
+func (d *diskSet) release(ctx context.Context) {
+	if slices.ContainsFunc(d.group.pods, d.hasFaults) {
+		d.group.engine.releaseDisks(ctx, d.group.objects.name(disksName))
+	}
+}
+
+// cutPower drops the unsynced data of a process, and kills it. beforeKill runs while the process is frozen,
+// and may be nil.
+func (d *diskSet) cutPower(ctx context.Context, p *pod, f faults.Fault, beforeKill func() error) (evidence string, err error) {
+	evidence = "unsynced data dropped in " + p.diskPaths()
+	if !d.hasFaults(p) {
+		err = d.freezeAndDrop(ctx, p, f)
+	} else if beforeKill != nil {
+		err = p.process.freezeIfAble(ctx)
+	}
+	if err == nil && beforeKill != nil {
+		err = beforeKill()
+	}
+	switch {
+	case err != nil:
 		return "", err
+	case d.hasFaults(p):
+		return evidence, d.killForPowerLoss(ctx, p, f)
+	}
+	return evidence, d.group.kill(ctx, p)
+}
+
+// freezeAndDrop freezes a process, so that it sees no failed write, and drops the unsynced data of its plain disks.
+func (d *diskSet) freezeAndDrop(ctx context.Context, p *pod, f faults.Fault) error {
+	if err := p.process.freeze(ctx, true); err != nil {
+		return err
 	}
 	p.process.powerless.Store(true)
+	_, err := d.dropUnsynced(ctx, p, f)
+	return err
+}
+
+// dropUnsynced records what a process has written to its disks, and cuts their power. It describes the loss
+// if that is known.
+func (d *diskSet) dropUnsynced(ctx context.Context, p *pod, f faults.Fault) (string, error) {
 	if err := d.survey(ctx, p); err != nil {
 		return "", err
 	}
 	d.dark.Store(p, true)
-	return "unsynced data dropped in " + p.diskPaths(), d.apply(ctx, "cut", p)
+	var losses []string
+	err := d.apply(ctx, "cut the power of", p, func(c *holder.Client, ctx context.Context, number int) error {
+		lost, err := c.CutPower(ctx, number, f, d.group.layout.Plan.SeedOf(f))
+		if lost != "" {
+			losses = append(losses, lost)
+		}
+		return err
+	})
+	return strings.Join(losses, "; "), err
 }
 
 // survey records what a process has written to its disks, until enough has been found there.
@@ -104,21 +167,16 @@ func (d *diskSet) survey(ctx context.Context, p *pod) error {
 	if p.Role == faults.Broker {
 		enough = ondisk.Messages
 	}
-	for _, number := range p.disks {
+	return d.apply(ctx, "search", p, func(c *holder.Client, ctx context.Context, number int) error {
 		if found, _ := d.losses.Of(p.Name); found >= enough {
-			break
+			return nil
 		}
-		answer, err := d.ask(ctx, "survey", number)
-		if err != nil {
-			return err
+		found, err := c.Survey(ctx, number)
+		if err == nil {
+			d.losses.Add(p.Name, found)
 		}
-		found, err := strconv.Atoi(answer)
-		if err != nil {
-			return err
-		}
-		d.losses.Add(p.Name, ondisk.Content(found))
-	}
-	return nil
+		return err
+	})
 }
 
 // checkPower returns an error unless the next start of a service would recover its disks. The engine
@@ -153,12 +211,14 @@ func (d *diskSet) checkPower(ctx context.Context, p *pod) error {
 
 func (p *pod) diskPaths() string { return strings.Join(slices.Sorted(maps.Keys(p.disks)), ", ") }
 
-// DiskGaps returns a note if some of the brokers lost power without messages on their disks.
+// DiskGaps returns notes if some of the brokers lost power without messages on their disks, or if the disks
+// could not fail.
 func (g *podGroup) DiskGaps(brokers []string) []gap.Gap {
+	advice := "name the directory of the broker's messages in compose.data"
 	if g.layout.Plan.Compose == nil {
-		return g.disks.losses.Gaps(brokers, "let the broker store its messages in the data directory that Pestle gives it")
+		advice = "let the broker store its messages in the data directory that Pestle gives it"
 	}
-	return g.disks.losses.Gaps(brokers, "name the directory of the broker's messages in compose.data")
+	return append(g.disks.losses.Gaps(brokers, advice), g.disks.faultGaps()...)
 }
 
 // diskInjector injects power-loss faults into the services of a project.
@@ -169,12 +229,8 @@ type diskInjector struct {
 
 // Inject drops the unsynced data of a service, and kills it.
 func (d diskInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (inject.Effect, error) {
-	p := d.group.byName[f.Target]
-	evidence, err := d.group.disks.cutPower(ctx, p)
-	if err != nil {
-		return inject.Effect{}, err
-	}
-	return inject.Effect{Evidence: evidence}, d.group.kill(ctx, p)
+	evidence, err := d.group.disks.cutPower(ctx, d.group.byName[f.Target], f, nil)
+	return inject.Effect{Evidence: evidence}, err
 }
 
 // unavailable returns "", because the launcher refuses a run whose disks it cannot provide.

@@ -1,14 +1,12 @@
 package compose
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/docker/docker/api/types"
@@ -109,8 +107,31 @@ func (e *Engine) cannotFreeze() string {
 	return ""
 }
 
+// isBusy reports whether an error says that a process stayed in a system call for too long to be frozen, as
+// it may on the FUSE file system. The container then keeps running.
+func isBusy(err error) bool {
+	return err != nil && (strings.Contains(err.Error(), "unable to freeze") || strings.Contains(err.Error(), "waiting for the cgroup to freeze"))
+}
+
 // freeze pauses or resumes all processes of the container. A signal would reach only the first.
 func (p *process) freeze(ctx context.Context, frozen bool) error {
+	for began := time.Now(); ; {
+		err := p.freezeOnce(ctx, frozen)
+		if !isBusy(err) || time.Since(began) > callWithin {
+			return err
+		}
+	}
+}
+
+// freezeIfAble pauses the container, unless one of its processes is busy.
+func (p *process) freezeIfAble(ctx context.Context) error {
+	if err := p.freezeOnce(ctx, true); !isBusy(err) {
+		return err
+	}
+	return nil
+}
+
+func (p *process) freezeOnce(ctx context.Context, frozen bool) error {
 	if why := p.engine.cannotFreeze(); why != "" {
 		p.unfrozen.Store(true)
 		return fmt.Errorf("%w: %s", driver.ErrNoEffect, why)
@@ -141,53 +162,12 @@ func (p *process) freeze(ctx context.Context, frozen bool) error {
 	return fmt.Errorf("pause or resume %s: %w", p.name, err)
 }
 
-// dialogue asks a program in a container, which answers each line with one line.
-type dialogue struct {
-	mu      sync.Mutex
-	streams types.HijackedResponse
-	answers *bufio.Reader
-}
-
-// failedPrefix starts an answer that is an error.
-const failedPrefix = "failed: "
-
-func newDialogue(streams types.HijackedResponse) *dialogue {
-	answers, w := io.Pipe()
+// standardOutput returns the standard output in the streams of a container or a program, and drops the rest.
+func standardOutput(streams types.HijackedResponse) io.Reader {
+	output, w := io.Pipe()
 	go func() {
 		_, err := stdcopy.StdCopy(w, io.Discard, streams.Reader)
 		w.CloseWithError(err)
 	}()
-	return &dialogue{streams: streams, answers: bufio.NewReader(answers)}
-}
-
-// ask returns the answer to a line. If ctx ends first, so does the dialogue.
-func (d *dialogue) ask(ctx context.Context, words ...any) (string, error) {
-	defer runclock.Hold()()
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	defer context.AfterFunc(ctx, d.streams.Close)()
-	if _, err := fmt.Fprintln(d.streams.Conn, words...); err != nil {
-		return "", err
-	}
-	answer, err := d.answers.ReadString('\n')
-	answer, failed := strings.CutPrefix(strings.TrimSpace(answer), failedPrefix)
-	if failed {
-		return "", errors.New(answer)
-	}
-	return answer, err
-}
-
-// answerLines is the other side of a dialogue.
-func answerLines(in io.Reader, out io.Writer, answer func(line string) (string, error)) error {
-	lines := bufio.NewScanner(in)
-	for lines.Scan() {
-		text, err := answer(lines.Text())
-		if err != nil {
-			text = failedPrefix + strings.ReplaceAll(err.Error(), "\n", "; ")
-		}
-		if _, err := fmt.Fprintln(out, text); err != nil {
-			return err
-		}
-	}
-	return lines.Err()
+	return output
 }

@@ -6,6 +6,7 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/control"
+	"pestle/faults/disk"
 	"pestle/run/driver"
 	"pestle/run/inject"
 	"pestle/scenarios"
@@ -35,6 +36,8 @@ func (g *podGroup) injectorOf(k faults.Kind) injector {
 		return g.network()
 	case spec.Class == faults.OfClock && !scenarios.Own(g.layout.Plan.Target):
 		return clockInjector{inject.Clock{Find: g.clocksOf}, g}
+	case disk.Does(k) && !g.hasOwnDisks():
+		return diskFaultInjector{g.disks}
 	case control.Carries(k):
 		return controlInjector{g}
 	}
@@ -50,10 +53,16 @@ func (g *podGroup) Can(f faults.Fault) string {
 	return by.unavailable(f)
 }
 
-// UndoesDirectories implements driver.DirectoryUndoer. Only the disk inside Pestle's own broker
-// models directories. Other brokers and the services of a project have a real disk.
-func (g *podGroup) UndoesDirectories(faults.Fault) bool {
+// hasOwnDisks reports whether the brokers are Pestle's own, which simulate their disks themselves.
+func (g *podGroup) hasOwnDisks() bool {
 	return g.layout.Plan.Compose == nil && scenarios.Own(g.layout.Plan.Target)
+}
+
+// UndoesDirectories implements driver.DirectoryUndoer. The disk inside Pestle's own broker always models
+// directories. A real disk needs the FUSE file system for that.
+func (g *podGroup) UndoesDirectories(f faults.Fault) bool {
+	role, _ := faults.TargetRole(f.Target)
+	return g.hasOwnDisks() || f.Model != "" && role == faults.Broker && g.disks.whyNoFaults(f) == ""
 }
 
 // StartsSlowly reports that the engine may take seconds to start a process.

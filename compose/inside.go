@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/client"
 	"github.com/hashicorp/yamux"
 
+	"pestle/compose/internal/holder"
 	"pestle/compose/internal/learn"
 	"pestle/faults"
 	"pestle/faults/agent"
@@ -51,7 +52,7 @@ func Inside(ctx context.Context, task, version string, checked func(scenarios.Pl
 	case residentTask:
 		return serveResident()
 	case disksTask:
-		return serveDisks(os.Stdin, os.Stdout)
+		return holder.Serve(duplex{os.Stdin, os.Stdout})
 	}
 	if arguments, isQuery := strings.CutPrefix(task, learn.SQLiteTask+argumentSeparator); isQuery {
 		file, query, _ := strings.Cut(arguments, argumentSeparator)

@@ -8,37 +8,48 @@ import (
 	"github.com/docker/docker/api/types/mount"
 	"github.com/docker/docker/api/types/volume"
 
+	"pestle/compose/internal/holder"
 	"pestle/faults"
 	"pestle/internal/rundir"
 )
 
-// This file puts the data directories of installed brokers on disks that can lose power.
+// This file puts the data directories of installed brokers on disks that can fail and lose power.
 
-// addInstalledDisks gives each broker a disk with the files of its data directory, if the plan has a
-// power loss and permits the disks.
+// addInstalledDisks gives each broker a disk with the files of its data directory, if the plan needs
+// and permits the disks.
 func (g *podGroup) addInstalledDisks(ctx context.Context) error {
 	plan := g.layout.Plan
-	if !plan.PrivilegedDisks || !slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss }) {
+	brokers := slices.DeleteFunc(slices.Clone(g.pods), func(p *pod) bool { return p.Role != faults.Broker })
+	losesPower := slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss })
+	fails := slices.ContainsFunc(brokers, func(p *pod) bool { return layersOf(plan, p.Process, 0).Faults })
+	if !plan.PrivilegedDisks || !losesPower && !fails {
 		return nil
 	}
 	ctx, cancel := uncancelable(ctx)
 	defer cancel()
-	brokers := slices.DeleteFunc(slices.Clone(g.pods), func(p *pod) bool { return p.Role != faults.Broker })
-	devices, err := g.objects.startDisks(ctx, len(brokers), rundir.Data(g.layout.Dir, ""))
-	if err != nil {
-		return errNoDisks(err)
-	}
+	var disks []holder.Layers
 	for number, p := range brokers {
-		_, err := g.engine.api.VolumeCreate(ctx, volume.CreateOptions{
-			Name: g.diskVolume(p), Driver: "local", Labels: g.objects.labels,
-			DriverOpts: map[string]string{"type": "ext4", "device": devices[number]},
-		})
+		layers := layersOf(plan, p.Process, number)
+		layers.Copy = p.Name
+		disks = append(disks, layers)
+	}
+	held, err := g.objects.startDisks(ctx, disks, rundir.Data(g.layout.Dir, ""))
+	switch {
+	case err != nil && losesPower:
+		return errNoDisks(err)
+	case err != nil:
+		g.disks.noFaults = lacksLoopDevices(err)
+		return nil
+	}
+	g.disks.noFaults = held.noFaults
+	for number, p := range brokers {
+		_, err := g.engine.api.VolumeCreate(ctx, volume.CreateOptions{Name: g.diskVolume(p), Driver: "local", Labels: g.objects.labels, DriverOpts: held.options[number]})
 		if err != nil {
 			return fmt.Errorf("create the volume for the disk of %s: %w", p.Name, err)
 		}
 		p.disks = map[string]int{rundir.Data(g.layout.Dir, p.Name): number}
 	}
-	return g.disks.apply(ctx, "load", brokers...)
+	return nil
 }
 
 func (g *podGroup) diskVolume(p *pod) string { return g.objects.name(p.Name + "-disk") }
@@ -58,21 +69,20 @@ func (h *Host) endSetupBefore(p *pod) error {
 		return nil
 	}
 	h.setupEnded = true
-	return h.disks.apply(h.ctx, "sync", h.pods...)
+	return h.disks.endSetup(h.ctx)
 }
 
 // saveDisks ends the brokers that have disks, and copies their files into the run directory.
 func (h *Host) saveDisks() error {
 	ctx, cancel := context.WithTimeout(context.Background(), closeWithin)
 	defer cancel()
-	for _, p := range h.pods {
+	h.cancel() // no exit may cut the power any more
+	h.disks.release(ctx)
+	return parallel(h.pods, func(p *pod) error {
 		if len(p.disks) == 0 || p.process.id == "" {
-			continue
+			return nil
 		}
 		_ = h.engine.api.ContainerKill(ctx, p.process.id, "KILL") // it has usually exited
-		if err := h.disks.apply(ctx, "save", p); err != nil {
-			return err
-		}
-	}
-	return nil
+		return h.disks.apply(ctx, "save", p, (*holder.Client).Save)
+	})
 }

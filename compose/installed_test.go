@@ -26,8 +26,8 @@ func TestEnvironmentOfAnInstalledSystem(t *testing.T) {
 	}
 }
 
-// Faults that are implemented inside Pestle's broker are refused for a third-party broker.
-// All other faults work with every system.
+// Without the permission, a third-party broker gets no fault of its disk. All other faults work with
+// every system.
 func TestFaultsOfAnInstalledSystem(t *testing.T) {
 	h := mockHost()
 	h.engine, h.layout.Plan.Target = &Engine{}, scenarios.Target{Kind: "nats"}
@@ -37,7 +37,7 @@ func TestFaultsOfAnInstalledSystem(t *testing.T) {
 		}
 		why := h.Can(faults.Fault{Kind: spec.Kind, Target: "broker-1", Rate: 1})
 		inside := spec.Class == faults.OfDisk || spec.Class == faults.OfMedia || spec.Kind == faults.PowerLoss
-		if inside != strings.Contains(why, "own broker, not with nats") {
+		if inside != (strings.Contains(why, "own broker, not with nats") || strings.Contains(why, "compose.allow")) {
 			t.Errorf("%s: %q", spec.Kind, why)
 		}
 	}

@@ -64,6 +64,8 @@ type assignment struct {
 	Files   map[string][]byte // the files of target.auth, by their path in the containers
 	Secrets []string          // the texts that must not be stored
 
+	NoDiskFaults string // see heldDisks.noFaults
+
 	Networks []string    // those of a project
 	Lesson   *learn.Task // see Launch
 

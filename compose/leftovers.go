@@ -212,6 +212,11 @@ func (e *Engine) Remove(ctx context.Context, r Run) error {
 			})
 		}))
 	}
+	for _, name := range r.Containers {
+		if strings.HasSuffix(name, disksName) {
+			e.releaseDisks(ctx, name)
+		}
+	}
 	errs := []error{removeContainers(false)}
 	// A container that has appeared since the listing would keep an object in use for good.
 	removeUsed := func(what string, remove func(context.Context) error) error {

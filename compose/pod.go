@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"sync"
+	"sync/atomic"
 
 	"github.com/docker/docker/api/types"
 	"github.com/docker/docker/api/types/container"
@@ -16,6 +18,7 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 	"github.com/docker/go-connections/nat"
 
+	"pestle/faults"
 	"pestle/faults/agent"
 	"pestle/faults/clock/vdso"
 	"pestle/history/stream"
@@ -32,6 +35,9 @@ type pod struct {
 	call      string       // host:port at which the harness reaches the broker's HTTP API
 
 	disks map[string]int // the numbers of its disks that can lose power, by their paths in its container
+
+	powerLoss atomic.Pointer[faults.Fault] // the power loss that its disks get once it has exited, or nil
+	waking    sync.Mutex                   // keeps a kill and the next start from changing its disks' faults at once
 
 	process      process
 	limits       container.Resources // the limits that the container has without faults

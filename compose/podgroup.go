@@ -6,6 +6,7 @@ import (
 	"sync"
 	"syscall"
 
+	"pestle/compose/internal/holder"
 	"pestle/faults"
 	"pestle/internal/logtail"
 	"pestle/internal/rundir"
@@ -72,9 +73,7 @@ func (g *podGroup) Start(process string) error {
 		p.activeFaults.setLive(true) // blocks while a fault is being healed in the stopped broker's files
 		return power(ctx)
 	}
-	g.background.Add(1)
-	up := p.process.start(g.ctx, before, func(e driver.Exit) {
-		defer g.background.Done()
+	up := g.startPod(p, before, func(e driver.Exit) {
 		p.activeFaults.setLive(false)
 		g.reportLoggedEffects(p)
 		g.report(e)
@@ -83,6 +82,21 @@ func (g *podGroup) Start(process string) error {
 		g.background.Go(func() { g.reinjectAfterStart(p, up) })
 	}
 	return nil
+}
+
+// startPod is process.start, and also tells the pod's disks of the start and of the exit.
+func (g *podGroup) startPod(p *pod, first func(context.Context) error, exit func(driver.Exit)) <-chan struct{} {
+	prepare := func(ctx context.Context) error {
+		if err := first(ctx); err != nil {
+			return err
+		}
+		return g.disks.wake(ctx, p)
+	}
+	g.background.Add(1)
+	return p.process.start(g.ctx, prepare, func(e driver.Exit) {
+		defer g.background.Done()
+		exit(g.disks.afterExit(g.ctx, p, e))
+	})
 }
 
 // reinjectAfterStart waits until a broker has started and injects its still active faults
@@ -123,7 +137,14 @@ func (g *podGroup) Signal(process string, s syscall.Signal) error {
 	if err != nil {
 		return err
 	}
-	return p.process.signal(g.ctx, s)
+	return g.signal(g.ctx, p, s)
+}
+
+func (g *podGroup) signal(ctx context.Context, p *pod, s syscall.Signal) error {
+	if s != syscall.SIGKILL {
+		return p.process.signal(ctx, s)
+	}
+	return g.disks.unblockDuring(ctx, p, func() error { return p.process.signal(ctx, s) })
 }
 
 // Tell sends one text command to a producer or consumer process.
@@ -145,7 +166,7 @@ func (g *podGroup) Actuations() <-chan driver.Actuation { return g.dispatcher.Ac
 // it is bound into a volume.
 func (g *podGroup) LoseData(broker string) error {
 	if p := g.byName[broker]; p != nil && len(p.disks) > 0 {
-		return g.disks.apply(g.ctx, "wipe", p)
+		return g.disks.apply(g.ctx, "wipe", p, (*holder.Client).Wipe)
 	}
 	return rundir.EmptyData(rundir.Data(g.layout.Dir, broker))
 }

@@ -28,19 +28,16 @@ func (p powerInjector) Inject(ctx context.Context, f faults.Fault, seed uint64) 
 	var lost string
 	var silence inject.Effect
 	disconnect := func() (err error) { silence, err = p.group.network().Inject(ctx, f, seed); return err }
-	if len(pod.disks) == 0 {
+	if len(pod.disks) > 0 {
+		lost, err = p.group.disks.cutPower(ctx, pod, f, disconnect)
+	} else {
 		loseUnsynced := func() (err error) { lost, err = pod.loseUnsynced(ctx, seed); return err }
 		err = parallel([]func() error{loseUnsynced, disconnect}, func(step func() error) error { return step() })
-	} else {
-		lost, err = p.group.disks.cutPower(ctx, pod)
 		if err == nil {
-			err = disconnect()
+			err = p.group.kill(ctx, pod)
 		}
 	}
 	if err != nil {
-		return inject.Effect{}, err
-	}
-	if err := p.group.kill(ctx, pod); err != nil {
 		return inject.Effect{}, err
 	}
 	return inject.Effect{Evidence: fmt.Sprintf("%s; %s; docker: kill signal=9", lost, silence.Evidence)}, nil

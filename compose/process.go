@@ -96,6 +96,13 @@ func (p *process) start(ctx context.Context, first func(context.Context) error, 
 // startTime returns when the container last started.
 func (p *process) startTime() time.Time { return time.Unix(0, p.startedAt.Load()) }
 
+// life returns how often the process has been started.
+func (p *process) life() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.incarnation
+}
+
 // isDown reports whether the process is neither running nor starting.
 func (p *process) isDown() bool {
 	p.mu.Lock()

@@ -47,7 +47,8 @@ var _ driver.Project = (*projectHost)(nil)
 func newProjectHost(g *podGroup, task assignment) *projectHost {
 	h := &projectHost{podGroup: g, meters: &meters{group: g}, task: task, redactor: secret.Replacer(task.Secrets)}
 	h.powerLoss = diskInjector{group: g}
-	h.beforeInputs = sync.OnceValue(func() error { return cmp.Or(h.refusal(), h.disks.apply(h.ctx, "sync", h.pods...)) })
+	h.disks.noFaults = task.NoDiskFaults
+	h.beforeInputs = sync.OnceValue(func() error { return cmp.Or(h.refusal(), h.disks.endSetup(h.ctx)) })
 	h.failure, h.fail = context.WithCancelCause(h.ctx)
 	return h
 }

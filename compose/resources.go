@@ -158,7 +158,7 @@ func (m memoryInjector) starve(ctx context.Context, f faults.Fault, p *pod) erro
 	}
 	defer streams.Close()
 	defer context.AfterFunc(ctx, streams.Close)()
-	for lines := bufio.NewScanner(newDialogue(streams).answers); lines.Scan(); {
+	for lines := bufio.NewScanner(standardOutput(streams)); lines.Scan(); {
 		unharmed, _ := strconv.ParseInt(lines.Text(), 10, 64) // a torn line gives an earlier time
 		if unharmed > known {
 			known = unharmed
@@ -250,7 +250,7 @@ func isGone(err error) bool { return errors.Is(err, os.ErrProcessDone) }
 // kill sends SIGKILL to a pod's process. It is not an error if the process has already
 // exited.
 func (g *podGroup) kill(ctx context.Context, p *pod) error {
-	if err := p.process.signal(ctx, syscall.SIGKILL); err != nil && !isGone(err) {
+	if err := g.signal(ctx, p, syscall.SIGKILL); err != nil && !isGone(err) {
 		return err
 	}
 	return nil

@@ -237,11 +237,7 @@ func (h *projectHost) startError(s *service, problem string) error {
 // launch starts a service's container once, after a preparation.
 func (h *projectHost) launch(s *service, first func(context.Context) error) {
 	s.stopping.Store(false)
-	h.background.Add(1)
-	up := s.pod.process.start(h.ctx, first, func(e driver.Exit) {
-		defer h.background.Done()
-		h.exited(s, e)
-	})
+	up := h.startPod(s.pod, first, func(e driver.Exit) { h.exited(s, e) })
 	isFirst := !s.launched.Swap(true)
 	go func() {
 		<-up

@@ -99,7 +99,7 @@ func composeKeys() []form.Key {
 		wordsKey("compose.profiles", "profiles", "The profiles to activate."),
 		wordsKey("compose.env_files", "paths", "The files with the variables of the Compose files, in place of .env."),
 		{Path: "compose.env", Shape: form.Any, Form: "a mapping of names to single values", About: "Variables of the Compose files, which override your environment. They are stored in the plan, so leave secrets in your environment or in an env file."},
-		wordsKey("compose.allow", "permissions", "What the copy may do although it reaches beyond itself. With network, services reach other networks. With power-loss, a container with CAP_SYS_ADMIN attaches loop devices; that entry alone needs no project, and lets an installed broker lose power in the docker world. SERVICE.KEY, such as agent.privileged, keeps a key that gives access to the engine's machine. A path outside the repository is copied or, if it is a socket or a device, mounted."),
+		wordsKey("compose.allow", "permissions", "What the copy may do although it reaches beyond itself. With network, services reach other networks. With power-loss, a container with CAP_SYS_ADMIN attaches loop devices, so that volumes can lose power and brokers can get disk faults. That entry alone needs no project, and also serves an installed broker in the docker world. SERVICE.KEY, such as agent.privileged, keeps a key that gives access to the engine's machine. A path outside the repository is copied or, if it is a socket or a device, mounted."),
 		{Path: prepareKey, Shape: form.List, Lo: 1, Hi: mostPrepare, About: "Commands that set up the empty copy, such as a migration. They run in order, after the stores and brokers have started, and before application.prepare and the services that handle inputs. Each must succeed within three tries and five minutes."},
 		{Path: prepareKey + "[].service", Shape: form.Text, Hi: 2 * maxName, Required: true, About: "The service in whose container the command runs. If that is not running by then, the command gets a further container with the same image, variables and volumes."},
 		{Path: prepareKey + "[].command", Shape: form.Command, Lo: 1, Hi: maxClientWords, Required: true, About: "The command. As with docker compose exec, neither a shell nor the image's entry point reads it. It is stored in the plan."},
@@ -146,7 +146,7 @@ func (s Scenario) withCompose(dir string, root *form.Node) (Scenario, error) {
 			s.faults[i].target, s.faults[i].peer = s.resolveService(f.target), s.resolveService(f.peer)
 		}
 	}
-	return s, r.err
+	return s.withWorlds(), r.err // compose.allow may have permitted a fault
 }
 
 // resolveService translates a fault's target that names a service. A word without another meaning
@@ -190,6 +190,21 @@ func (c *Compose) Allows(entry string) bool { return c != nil && slices.Contains
 // allowsPrivilegedDisks reports whether a scenario without a project has power-loss in compose.allow. Any
 // other content of that section needs a project.
 func (s Scenario) allowsPrivilegedDisks() bool { return s.hasKey(composeKey) && !s.Target.InProject() }
+
+// permitsHolder reports whether compose.allow has power-loss, with or without a project.
+func (s Scenario) permitsHolder() bool {
+	return s.allowsPrivilegedDisks() || s.compose.Allows(AllowPowerLoss)
+}
+
+// permitsHolder reports whether compose.allow has power-loss, with or without a project.
+func (p Plan) permitsHolder() bool { return p.PrivilegedDisks || p.Compose.Allows(AllowPowerLoss) }
+
+// FailsContainerDisks reports whether, in the docker world, the plan's disk faults and the models of its power
+// losses reach brokers whose disks Pestle holds for them. That needs power-loss in compose.allow, and a plan
+// that tests its broker and not a service.
+func (p Plan) FailsContainerDisks() bool {
+	return p.permitsHolder() && hasHeldDisks(WorldDocker, p.Target) && testsBroker(p.Target, p.Workload)
+}
 
 // processes lists the names of the other services that get faults. c may be nil.
 func (c *Compose) processes() (names []string) {
@@ -294,10 +309,11 @@ func (p Plan) validateCompose() error {
 // projectFaultRunsIn returns an error if the services of a project cannot get a kind of fault.
 func projectFaultRunsIn(spec faults.Spec) error {
 	ofContainers := []faults.Kind{faults.Kill, faults.Stop, faults.Pause, faults.CPUSlow, faults.OutOfMemory, faults.PowerLoss, faults.Command, faults.RollingRestart}
-	if slices.Contains(ofContainers, spec.Kind) || faults.IsAdmin(spec.Kind) || spec.Class == faults.OfNetwork && spec.In(worlds.Docker) {
+	isOfClass := (spec.Class == faults.OfNetwork || failsDisk(spec)) && spec.In(worlds.Docker)
+	if slices.Contains(ofContainers, spec.Kind) || faults.IsAdmin(spec.Kind) || isOfClass {
 		return nil
 	}
-	return fmt.Errorf("a %s fault cannot be injected into an image; the services of a project get kill, stop, pause, cpu-slow, out-of-memory, power-loss, command, rolling-restart, the administrative operations and the network faults", spec.Kind)
+	return fmt.Errorf("a %s fault cannot be injected into an image; the services of a project get kill, stop, pause, cpu-slow, out-of-memory, power-loss, command, rolling-restart, the administrative operations, the network faults and the disk faults other than file-damage", spec.Kind)
 }
 
 // describe writes the project's line of a timetable. c may be nil.

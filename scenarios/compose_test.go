@@ -72,7 +72,7 @@ func TestAProjectsPlan(t *testing.T) {
 func TestMistakesInAProjectsScenario(t *testing.T) {
 	for setting, want := range map[string]string{
 		"faults=[{kind: power-loss, target: db, for: 1s}]":     "add power-loss to compose.allow",
-		"faults=[{kind: disk-full, target: queue_1, for: 1s}]": "cannot be injected into an image",
+		"faults=[{kind: disk-full, target: queue_1, for: 1s}]": "only in the test of a broker",
 		"application.command=[./app]":                          "application.service",
 		"application.service=queue_1":                          "already has a role",
 		"application.instances=2":                              "application.processes",

@@ -59,7 +59,7 @@ func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 		{"another system in Docker", "target: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, true, "kill partition", ofDisk},
 		{
 			"the same with power losses", "compose: {allow: [power-loss]}\ntarget: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, false,
-			"kill partition power-loss", "directory-loss sync-error write-error",
+			"disk-full disk-write-short fsync-error kill partition power-loss", "",
 		},
 		{"a system that relies on its replicas", "target: {kind: kafka, nodes: 3}", WorldProcess, true, "disk-full disk-write-short kill partition power-loss", "cluster-power-loss directory-loss sync-error"},
 		{"a system with known defects", "target: {kind: beanstalkd}", WorldProcess, true, "kill power-loss", "directory-loss replica-read sync-error write-error"},

@@ -135,12 +135,12 @@ func (p Plan) limitByWorld(world string, limit limiter) {
 		limit("After a failed sync, a sweep takes back the writes to that file, but cuts no power.", checker.HazardSyncError)
 		limit("A sweep has no fault on a consumer, and waits for no lease.", checker.HazardRedelivery, checker.HazardLeaseExpiry)
 	}
-	allowed := p.PrivilegedDisks || p.Compose.Allows(AllowPowerLoss)
+	allowed := p.permitsHolder()
 	limit(whyNotInjected(world, t, allowed, faults.PowerLoss), hazardsOfPowerLoss()...)
 	limit(whyNotInjected(world, t, allowed, faults.DiskFull), checker.HazardWriteError)
 	limit(whyNotInjected(world, t, allowed, faults.FsyncError), checker.HazardSyncError)
-	if t.InProject() || isInstalledInContainers(world, t) {
-		limit("The power loss of a container keeps the changes of directories.", checker.HazardDirectoryLoss)
+	if hasHeldDisks(world, t) {
+		p.limitByDiskFaults(limit)
 	}
 	if r, refused := t.Refuses("", target.PeerLinks); refused {
 		limit("Pestle cannot cut the brokers off from each other: "+r.Why+".", checker.HazardPartition)
@@ -156,6 +156,22 @@ func (p Plan) limitByWorld(world string, limit limiter) {
 	}
 }
 
+// limitByDiskFaults limits the hazards whose faults the plan lacks. Containers could not produce them in
+// release 0.8.0, so a gate that was green there must not ask for them.
+func (p Plan) limitByDiskFaults(limit limiter) {
+	unless := func(planned func(faults.Fault) bool, why, hazard string) {
+		if !slices.ContainsFunc(p.Faults, planned) {
+			limit(why, hazard)
+		}
+	}
+	failsWrites := func(f faults.Fault) bool { return f.Kind == faults.DiskFull || f.Kind == faults.DiskWriteShort }
+	failsSyncs := func(f faults.Fault) bool { return f.Kind == faults.FsyncError }
+	undoesDirectories := func(f faults.Fault) bool { return f.Model != "" }
+	unless(failsWrites, "The plan has no disk-full or disk-write-short fault.", checker.HazardWriteError)
+	unless(failsSyncs, "The plan has no fsync-error fault.", checker.HazardSyncError)
+	unless(undoesDirectories, "The plan has no power loss with a model.", checker.HazardDirectoryLoss)
+}
+
 // whyNotInjected returns a sentence if a kind of fault cannot hit the target's brokers in a world,
 // and "" if it can. allowed says whether compose.allow has power-loss.
 func whyNotInjected(world string, t Target, allowed bool, kind faults.Kind) string {
@@ -163,10 +179,12 @@ func whyNotInjected(world string, t Target, allowed bool, kind faults.Kind) stri
 	switch {
 	case t.Existing() && commandsFor(kind) == nil && !spec.ByProxy():
 		return "Pestle cannot inject a " + string(kind) + " fault into an existing cluster."
-	case kind == faults.PowerLoss && !allowed && (t.InProject() || isInstalledInContainers(world, t)):
+	case kind == faults.PowerLoss && !allowed && hasHeldDisks(world, t):
 		return "The scenario does not permit a power loss; " + allowPowerLoss + "."
-	case faultRunsIn(world, t, kind) != nil, storageFailsIn(world, t, allowed, kind) != nil:
+	case faultRunsIn(world, t, kind) != nil:
 		return "The " + world + " world cannot inject a " + string(kind) + " fault into these brokers."
+	case storageFailsIn(world, t, allowed, kind) != nil:
+		return "The scenario does not permit disk faults; " + allowPowerLoss + "."
 	}
 	return ""
 }

@@ -74,9 +74,18 @@ func (s Scenario) leavesOutUnsupported(world string, f faultLine) bool {
 
 // cannotInject reports whether a line's kind of fault cannot hit the target in a world.
 func (s Scenario) cannotInject(world string, f faultLine) bool {
-	const mayCutPower = true // or else a kill takes its place
 	kind := faults.Kind(f.kind)
-	return faultRunsIn(world, s.Target, kind) != nil || storageFailsIn(world, s.Target, mayCutPower, kind) != nil
+	hasFallback := kind == faults.PowerLoss // a kill takes its place
+	return faultRunsIn(world, s.Target, kind) != nil || !hasFallback && s.storageFailsIn(world, kind) != nil
+}
+
+// adviceFor says how the selected world could get a kind of fault that it cannot inject.
+func (s Scenario) adviceFor(kind faults.Kind) string {
+	world := s.selectedWorld()
+	if faultRunsIn(world, s.Target, kind) == nil && serviceKeepsDisks(world, s.Target, s.most, kind) == nil {
+		return allowPowerLoss
+	}
+	return elsewhere
 }
 
 // checkChosenGroups returns an error if the key groups names a group of which nothing is left in a world.
@@ -150,15 +159,15 @@ func (s Scenario) withDrawableSettings() (fitted Scenario, leftOut []string) {
 func (s Scenario) withoutUnsupported() Scenario {
 	s, settings := s.withDrawableSettings()
 	s.knownOmissions = slices.Clip(s.knownOmissions)
-	omit := func(name, reason string) {
-		s.knownOmissions = append(s.knownOmissions, Omission{Name: name, Reason: reason, Switch: elsewhere, Unsupported: true})
+	omit := func(name, reason, advice string) {
+		s.knownOmissions = append(s.knownOmissions, Omission{Name: name, Reason: reason, Switch: advice, Unsupported: true})
 	}
 	brokers := s.describeBrokers(s.selectedWorld())
 	for _, kind := range s.unsupportedKinds() {
-		omit(kind, fmt.Sprintf("Pestle cannot inject %s faults into %s.", kind, brokers))
+		omit(kind, fmt.Sprintf("Pestle cannot inject %s faults into %s.", kind, brokers), s.adviceFor(faults.Kind(kind)))
 	}
 	if len(settings) > 0 {
-		omit("settings", fmt.Sprintf("No seed draws these settings for %s: %.350s.", brokers, strings.Join(settings, ", ")))
+		omit("settings", fmt.Sprintf("No seed draws these settings for %s: %.350s.", brokers, strings.Join(settings, ", ")), elsewhere)
 	}
 	return s
 }

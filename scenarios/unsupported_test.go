@@ -136,8 +136,8 @@ func TestAnImageThatCannotSyncGetsANote(t *testing.T) {
 
 func TestWhatTheUserAsksForIsRefused(t *testing.T) {
 	for setting, want := range map[string]string{
-		"faults.2.kind=disk-full": "cannot be injected into an image",
-		"faults.slow.chance=100%": "cannot be injected into an image",
+		"faults.2.kind=disk-full": "add power-loss to compose.allow",
+		"faults.slow.chance=100%": "add power-loss to compose.allow",
 		"faults.1.for=1s":         "add power-loss to compose.allow",
 		"groups=corruption":       "cannot get the faults of the group corruption",
 		"target.version=2.10.0":   "cannot be used with target.image",

@@ -3,6 +3,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -29,7 +30,7 @@ func (p Plan) RunsIn(world string) error {
 		if err := faultRunsIn(world, p.Target, f.Kind); err != nil {
 			return fmt.Errorf("fault %d of the plan: %w", f.Ref, err)
 		}
-		if err := storageFailsIn(world, p.Target, p.PrivilegedDisks, f.Kind); err != nil {
+		if err := cmp.Or(serviceKeepsDisks(world, p.Target, p.Workload, f.Kind), storageFailsIn(world, p.Target, p.permitsHolder(), f.Kind)); err != nil {
 			return fmt.Errorf("fault %d of the plan: %w", f.Ref, err)
 		}
 	}
@@ -67,7 +68,7 @@ func (s Scenario) RunsIn(world string) error {
 		return s.contradiction(path, "is not supported: %v", err)
 	}
 	for _, f := range s.linesIn(world) {
-		if err := storageFailsIn(world, s.Target, s.allowsPrivilegedDisks(), faults.Kind(f.kind)); err != nil && f.chance > 0 && !f.canFallBack() {
+		if err := s.storageFailsIn(world, faults.Kind(f.kind)); err != nil && f.chance > 0 && !f.canFallBack() {
 			return s.contradiction(f.path, "is not supported: %v", err)
 		}
 	}
@@ -223,18 +224,40 @@ func faultRunsIn(world string, t Target, kind faults.Kind) error {
 
 // storageFailsIn returns an error if the given world cannot inject this disk fault into the
 // target. A scenario may list such a world among others; it is then dropped from
-// Scenario.Worlds. privilegedDisks is as in Plan.
-func storageFailsIn(world string, t Target, privilegedDisks bool, kind faults.Kind) error {
+// Scenario.Worlds. permitted says whether compose.allow has power-loss.
+func storageFailsIn(world string, t Target, permitted bool, kind faults.Kind) error {
 	spec, _ := faults.Find(kind) // the kind was validated earlier
-	onDisk := (spec.Class == faults.OfDisk || spec.Class == faults.OfMedia) && !faults.BySignal(kind)
 	switch {
-	case !isInstalledInContainers(world, t):
-	case kind == faults.PowerLoss && !privilegedDisks:
+	case permitted:
+	case kind == faults.PowerLoss && isInstalledInContainers(world, t):
 		return fmt.Errorf("--world %s needs a container with CAP_SYS_ADMIN to cut the power of %s; to permit that, %s, or use --world process", world, t.Kind, allowPowerLoss)
-	case onDisk:
-		return fmt.Errorf("--world %s injects a %s fault only into Pestle's own broker, not into %s; use --world process", world, kind, t.Kind)
+	case failsDisk(spec) && hasHeldDisks(world, t):
+		return fmt.Errorf("--world %s needs a container with CAP_SYS_ADMIN to inject a %s fault into %s; to permit that, %s", world, kind, t.Kind, allowPowerLoss)
 	}
 	return nil
+}
+
+// storageFailsIn is the function of that name for the scenario's target and permission.
+func (s Scenario) storageFailsIn(world string, kind faults.Kind) error {
+	return cmp.Or(serviceKeepsDisks(world, s.Target, s.most, kind), storageFailsIn(world, s.Target, s.permitsHolder(), kind))
+}
+
+// serviceKeepsDisks returns an error for a disk fault in containers that test a service.
+func serviceKeepsDisks(world string, t Target, w Workload, kind faults.Kind) error {
+	if spec, _ := faults.Find(kind); failsDisk(spec) && hasHeldDisks(world, t) && !testsBroker(t, w) {
+		return fmt.Errorf("--world %s injects a %s fault only in the test of a broker; remove the fault or the key application", world, kind)
+	}
+	return nil
+}
+
+// failsDisk reports whether a kind of fault fails or corrupts the operations of a broker's disk.
+func failsDisk(spec faults.Spec) bool {
+	return (spec.Class == faults.OfDisk || spec.Class == faults.OfMedia) && !faults.BySignal(spec.Kind)
+}
+
+// hasHeldDisks reports whether the brokers run in containers, and need a privileged one to hold their disks.
+func hasHeldDisks(world string, t Target) bool {
+	return t.InProject() || isInstalledInContainers(world, t)
 }
 
 // isInstalledInContainers reports whether the world runs another broker than Pestle's in containers, from

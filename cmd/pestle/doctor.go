@@ -94,8 +94,10 @@ func printDiagnosis(out io.Writer, d compose.Diagnosis, failed error) {
 	fmt.Fprintf(out, "compose  %s\n", cmp.Or(d.Compose, d.NoCompose))
 	if d.NoDisks != "" {
 		fmt.Fprintf(out, "volumes  cannot lose power in a Compose project: %s\n", d.NoDisks)
+	} else if d.NoDiskFaults != "" {
+		fmt.Fprintf(out, "volumes  can lose power in a Compose project, but cannot get disk faults: %s\n", d.NoDiskFaults)
 	} else if failed == nil {
-		fmt.Fprintln(out, "volumes  can lose power in a Compose project")
+		fmt.Fprintln(out, "volumes  can lose power in a Compose project, and get disk faults")
 	}
 	if d.Remote {
 		fmt.Fprintln(out, "remote   the engine has another kernel, so other brokers need target.image or a Compose project")

@@ -36,7 +36,7 @@ var FUSE = Implementation{
 // RealDisk is the disk of package internal/loopdisk.
 var RealDisk = Implementation{
 	name:  "real disk",
-	lacks: map[Call]string{FailedFsync: "The real disk never fails a sync. In the `process` world, an `fsync-error` fault adds the FUSE disk, which does."},
+	lacks: map[Call]string{FailedFsync: "The real disk never fails a sync. An `fsync-error` fault adds the FUSE disk, which does."},
 	keeps: map[string]string{
 		"create, write B, fsync":                       "When ext4 syncs a new file, it also saves the file's name.",
 		"rename unsynced B over A, sync the directory": "When a rename replaces a file, ext4 begins to write the new file's data, so that is rarely lost.",

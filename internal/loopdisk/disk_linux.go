@@ -50,9 +50,6 @@ func New(dir string) (*Disk, error) {
 	if err == nil {
 		err = d.powerOn()
 	}
-	if err == nil { // a service that has no volume for its data directory expects to be able to create it
-		err = errors.Join(d.root.Chmod(0o777), d.Flush())
-	}
 	if err != nil {
 		d.Close()
 		return nil, err

@@ -4,6 +4,7 @@ package loopdisk
 
 import (
 	"errors"
+	"os"
 	"time"
 )
 
@@ -27,6 +28,9 @@ type methods interface {
 
 // New needs Linux.
 func New(string) (*Disk, error) { return nil, errors.ErrUnsupported }
+
+// NewPlaceholder needs Linux.
+func NewPlaceholder(string) (*os.File, error) { return nil, errors.ErrUnsupported }
 
 // Available reports false.
 func Available() bool { return false }

@@ -23,6 +23,20 @@ func Available() bool {
 	return platform.Privileged()
 }
 
+// NewPlaceholder returns a loop device that holds no data, and only gives a file system a name. It takes its
+// space from dir. It is released when it is closed and nothing has it mounted.
+func NewPlaceholder(dir string) (*os.File, error) {
+	image, err := os.CreateTemp(dir, "placeholder")
+	if err != nil {
+		return nil, err
+	}
+	defer image.Close()
+	if err := errors.Join(os.Remove(image.Name()), image.Truncate(blockSize)); err != nil {
+		return nil, err
+	}
+	return attach(image)
+}
+
 // attach returns a new loop device for a file. The device has the same path on the engine's machine.
 // It is released when it is closed and nothing has it mounted.
 func attach(image *os.File) (*os.File, error) {

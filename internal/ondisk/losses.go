@@ -10,6 +10,9 @@ import (
 // GapNoMessages names the gap of a run in which no disk that lost power held messages.
 const GapNoMessages = "power-loss-of-messages"
 
+// GapNoFaults names the gap of a run in containers whose disks lacked the FUSE file system that its plan needs.
+const GapNoFaults = "disk-faults"
+
 // Losses records the most that each process had on its disks at a power loss. The zero value is empty.
 // It is safe for concurrent use.
 type Losses struct {

@@ -22,7 +22,7 @@ func (l *runner) powerLossNotes() (notes []gap.Gap) {
 	}
 	if slices.ContainsFunc(l.Plan.Faults, lostItsModel) {
 		const reason = "The power losses ran without their model, so they lost only what ext4 loses."
-		notes = append(notes, gap.New(gap.Partial, "power-loss-model", reason).WithSwitch("use --world process, as root and with /dev/fuse"))
+		notes = append(notes, gap.New(gap.Partial, "power-loss-model", reason).WithSwitch("test a broker on a machine with /dev/fuse, as root or in containers"))
 	}
 	application := l.Plan.Workload.Application
 	hasOwnMessages := application == nil || application.Builtin != "" // an application's inputs have no mark

@@ -27,7 +27,10 @@ type Volume struct {
 	// is still being written. A system file's broker may never create another file.
 	StrictSetup bool
 
-	mu sync.Mutex // guards the fields "real" and "over"
+	// OnDevice gives the FUSE file system a block device, so that a container engine can mount it.
+	OnDevice bool
+
+	mu sync.Mutex // guards the fields "real", "over" and "overDevice"
 
 	// real is the disk that is mounted at the data directory, or nil if the broker cannot lose power.
 	real *loopdisk.Disk
@@ -36,6 +39,8 @@ type Volume struct {
 	// the plan has no disk fault for the broker.
 	disk *disk.Loose
 	over *mount.Mount
+
+	overDevice string // the path of the device of over; see OnDevice
 
 	posix bool // the broker may get a power loss that undoes directory changes
 }
@@ -102,11 +107,46 @@ func (v *Volume) Release() error {
 // cover mounts the fault-injecting file system over a broker's data directory.
 func (v *Volume) cover() error {
 	return v.InNamespace(func() (err error) {
-		if v.over, err = mount.Over(v.Dir, v.disk); err == nil && v.posix {
+		if v.over, err = v.mountOver(); err == nil && v.posix {
 			v.over.TrackNames()
 		}
 		return err
 	})
+}
+
+// mountOver takes a new device each time, because the old file system keeps its device until its last unmount.
+func (v *Volume) mountOver() (*mount.Mount, error) {
+	if !v.OnDevice {
+		return mount.Over(v.Dir, v.disk)
+	}
+	device, err := loopdisk.NewPlaceholder(filepath.Dir(v.Dir))
+	if err != nil {
+		return nil, err
+	}
+	defer device.Close()
+	v.overDevice = device.Name()
+	return mount.OverDevice(v.Dir, v.overDevice, v.disk)
+}
+
+// Device returns the device and the type with which another process mounts the volume's top layer. The volume
+// must have a disk, and OnDevice. The device changes with each power loss and each wipe.
+func (v *Volume) Device() (path, fileSystem string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.over != nil {
+		return v.overDevice, mount.DeviceType
+	}
+	return v.real.Device(), "ext4"
+}
+
+// Wipe removes all files from the disk of a broker that has exited.
+func (v *Volume) Wipe() error {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if err := v.uncover(); err != nil {
+		return err
+	}
+	return errors.Join(v.real.Wipe(), v.coverAgain())
 }
 
 // uncover unmounts the fault-injecting file system, if it is mounted.

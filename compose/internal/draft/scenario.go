@@ -135,7 +135,7 @@ phases:
   quiet: {every: %ds, for: %ds}
   recovery: %ds
   drain: 2m
-# Crashes, failovers and dying consumers. With power-loss in compose.allow, power losses too.
+# Crashes, failovers and dying consumers. With power-loss in compose.allow, power losses and disk faults too.
 faults: hazards
 `, max(2, len(d.Brokers)), 2*quiet, quiet, recovery)
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"pestle/faults"
+	"pestle/faults/disk"
 	"pestle/scenarios"
 )
 
@@ -180,10 +181,16 @@ func LosesPower(plan scenarios.Plan, p scenarios.Process) bool {
 		slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss && faults.MayMeet(f.Target, p.Name) })
 }
 
-// disksOf gives a disk to each volume that only this process keeps mounted, if it can lose power.
+// getsDiskFaults reports whether a plan can make the disk of a process fail.
+func getsDiskFaults(plan scenarios.Plan, p scenarios.Process) bool {
+	hits := func(f faults.Fault) bool { return disk.Does(f.Kind) && faults.MayMeet(f.Target, p.Name) }
+	return plan.FailsContainerDisks() && slices.ContainsFunc(plan.Faults, hits)
+}
+
+// disksOf gives a disk to each volume that only this process keeps mounted, if it can fail or lose power.
 func (m *Model) disksOf(s *Service, process scenarios.Process) map[string]int {
 	disks := map[string]int{}
-	if !LosesPower(m.plan, process) || s.Name == m.sender() {
+	if needsDisks := LosesPower(m.plan, process) || getsDiskFaults(m.plan, process); !needsDisks || s.Name == m.sender() {
 		return disks
 	}
 	shared := map[string]bool{"": true}
@@ -204,7 +211,7 @@ func (m *Model) disksOf(s *Service, process scenarios.Process) map[string]int {
 	return disks
 }
 
-// SetDisk puts the volume Disks[number] on a block device with an ext4 file system.
-func (m *Model) SetDisk(number int, device string) {
-	m.volumes[m.Disks[number]].(object)["driver_opts"] = object{"type": "ext4", "device": device}
+// SetDisk puts the volume Disks[number] on a block device, with the options of the local driver.
+func (m *Model) SetDisk(number int, options map[string]string) {
+	m.volumes[m.Disks[number]].(object)["driver_opts"] = options
 }

@@ -10,3 +10,6 @@
 //	bites, err := d.Lift(3)
 //	err = m.Close()
 package mount
+
+// DeviceType is the type with which another process mounts the file system of OverDevice.
+const DeviceType = "fuseblk"

@@ -35,6 +35,10 @@ type Mount struct {
 	server *fuse.Server
 	names  atomic.Pointer[nameLog] // nil before TrackNames
 
+	// pin is a second mount of OverDevice, or nil. The last unmount of such a file system waits for its
+	// server. If this process is killed, the pin delays that unmount until the server's connection has closed.
+	pin *os.File
+
 	mu          sync.Mutex
 	known       map[uint64]*fs.Inode // files that have been opened, by inode number
 	directories map[*directory]bool  // the open directory handles
@@ -44,19 +48,24 @@ type Mount struct {
 // namespace. Existing files stay visible, and changes go straight to the real files. The
 // calling process must not access the mount, because it could deadlock on itself.
 func Over(dir string, d *disk.Loose) (*Mount, error) {
+	return mountOver(dir, "pestle", "fuse.pestle", d)
+}
+
+// mountOver is Over with the source and the type of the mount call.
+func mountOver(dir, source, fileSystem string, d *disk.Loose) (*Mount, error) {
 	below, err := os.Open(dir)
 	if err != nil {
 		return nil, err
 	}
 	m := &Mount{dir: dir, below: below, disk: d, known: map[uint64]*fs.Inode{}, directories: map[*directory]bool{}}
-	if err := m.serve(); err != nil {
+	if err := m.serve(source, fileSystem); err != nil {
 		return nil, errors.Join(fmt.Errorf("mount the fault-injecting file system on %s: %w", dir, err), below.Close())
 	}
 	d.OnSpoiled(m.invalidate)
 	return m, nil
 }
 
-func (m *Mount) serve() error {
+func (m *Mount) serve(source, fileSystem string) error {
 	root, err := fs.NewLoopbackRoot(m.Real())
 	if err != nil {
 		return err
@@ -66,7 +75,7 @@ func (m *Mount) serve() error {
 		return fmt.Errorf("open %s: %w", device, err)
 	}
 	options := fmt.Sprintf("fd=%d,rootmode=40000,user_id=%d,group_id=%d,allow_other,default_permissions", fd, os.Geteuid(), os.Getegid())
-	if err := syscall.Mount("pestle", m.dir, "fuse.pestle", syscall.MS_NOSUID|syscall.MS_NODEV, options); err != nil {
+	if err := syscall.Mount(source, m.dir, fileSystem, syscall.MS_NOSUID|syscall.MS_NODEV, options); err != nil {
 		return errors.Join(fmt.Errorf("mount: %w", err), syscall.Close(fd))
 	}
 	always := time.Hour // long caching is safe: the files change only through this mount
@@ -170,6 +179,9 @@ func (m *Mount) closeAfter(last func() error) error {
 		return fmt.Errorf("unmount %s: %w", m.dir, err)
 	}
 	m.server.Wait()
+	if m.pin != nil {
+		m.pin.Close()
+	}
 	for d := range m.directories { // the server has stopped, so the kernel will not release these
 		d.Releasedir(context.Background(), 0)
 	}

@@ -17,6 +17,9 @@ type Mount struct{}
 // Over returns an error, because it needs Linux.
 func Over(string, *disk.Loose) (*Mount, error) { return nil, errNotLinux }
 
+// OverDevice returns an error, because it needs Linux.
+func OverDevice(string, string, *disk.Loose) (*Mount, error) { return nil, errNotLinux }
+
 // Sync returns an error, because it needs Linux.
 func (*Mount) Sync() error { return errNotLinux }
 
