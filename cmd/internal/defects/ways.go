@@ -15,6 +15,8 @@ type way struct {
 	method string // for the results page
 	run    func(*trial, context.Context) (observation, error)
 
+	inContainers bool // it runs no system file, so the tiny broker needs a build that has no limits for beanstalkd
+
 	noTiny    string // why it cannot test the tiny broker, or ""
 	noCluster string // why it cannot test several nodes, or ""
 }
@@ -22,6 +24,9 @@ type way struct {
 const (
 	sweepRuns      = 120 // of about 320; the rarest operations come first
 	simulatedSeeds = 10
+
+	// permission gives containers power losses and disk faults.
+	permission = "compose.allow=power-loss"
 
 	// workloadAndFaults are those of the built-in scenario hazards.
 	workloadAndFaults = "workload:\n  producers: {rate: 10/s, pending: 8}\nfaults: hazards\n"
@@ -33,8 +38,8 @@ var ways = []way{
 		noTiny: "The simulator runs only Pestle's broker, which does not use direct I/O.",
 	},
 	{name: "process", run: (*trial).runProcesses, method: "`pestle campaign hazards --world process` as root; the tiny broker gets the same faults through a system file"},
-	{name: "docker", run: (*trial).runContainers, method: "`pestle campaign hazards --world docker`"},
-	{name: "compose", run: (*trial).testProject, method: "the unchanged scenario that `pestle init` writes for a Compose file with the broker"},
+	{name: "docker", inContainers: true, run: (*trial).runContainers, method: "`pestle campaign hazards --world docker --set " + permission + "`"},
+	{name: "compose", inContainers: true, run: (*trial).testProject, method: "the scenario that `pestle init` writes for a Compose file with the broker, and the same `--set`"},
 	{
 		name: "sweep", run: (*trial).sweep, method: fmt.Sprintf("`faults: files`, until the first finding or for %d runs", sweepRuns),
 		noCluster: "A sweep tests one node.",
@@ -54,7 +59,7 @@ func (t *trial) simulate(ctx context.Context) (observation, error) {
 }
 
 func (t *trial) runContainers(ctx context.Context) (observation, error) {
-	return t.runHazards(ctx, "docker", 1)
+	return t.runHazards(ctx, "docker", 1, "--set", permission)
 }
 
 // tinySystem is the tiny broker's system file. Unlike beanstalkd, it promises to survive every disk fault.
@@ -84,11 +89,12 @@ func (t *trial) runProcesses(ctx context.Context) (observation, error) {
 }
 
 // runHazards runs the built-in scenario.
-func (t *trial) runHazards(ctx context.Context, world string, seeds int) (observation, error) {
+func (t *trial) runHazards(ctx context.Context, world string, seeds int, flags ...string) (observation, error) {
 	args := []string{"hazards", "--world", world, "--seeds", fmt.Sprint(seeds), "--until-finding", "--set", fmt.Sprint("target.nodes=", t.row.nodes)}
+	args = append(args, flags...)
 	if t.usesTiny() {
 		args = append(args, "--set", "target.kind=beanstalkd", "--set", "target.flags=["+t.tinyFlag()+"]")
-		return t.runCampaign(ctx, t.programs.pestle, t.kind(), args...)
+		return t.runCampaign(ctx, t.harness(), t.kind(), args...)
 	}
 	if t.row.own.inMemory {
 		args = append(args, "--set", "target.durability=memory")
