@@ -60,6 +60,7 @@ type boundedStorage struct {
 
 func (p *boundedStorage) checkSample(e *history.Event) {
 	needed, going := p.run.needed()
+	needed = max(needed, p.run.keeping.bytes)
 	beyond := int64(e.Size) - liveAmplification*needed - finishedAmplification*going
 	p.samples++
 	recent := p.run.onWorkload.since(e.T-2*settleTime, discarded) // Files of a recently discarded channel may still be being deleted.

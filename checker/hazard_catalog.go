@@ -81,7 +81,7 @@ func Hazards() []HazardEntry {
 		Name: HazardLeaseExpiry, Means: "an unanswered message is delivered again after its lease, with no fault in between", Finds: "a lease that never expires",
 		Example: "a channel with in_flight: 10 and forget: 5%",
 	}, {
-		Name: HazardReplicaRead, Means: "a backlog is read on every replica", Finds: "a follower that drops messages",
+		Name: HazardReplicaRead, Means: "every replica is read, with the messages from the time of the faults if the run can keep those", Finds: "a follower that drops messages",
 		Example: "the key phases.read_replicas: on", cluster: true,
 	}, {
 		Name: HazardGracefulStop, Means: "a broker is stopped gracefully over a backlog", Finds: "a shutdown that drops messages",

@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"strings"
 
 	"pestle/history"
 )
@@ -171,6 +172,8 @@ func (c *Checker) note(e *history.Event) error {
 		c.loss.readBack(c.run.topicNamed(e.Topic), e.T)
 	case history.NoteReplicasAsked, history.NoteReplicaHas, history.NoteReplicaRead, history.NoteReplicasDone:
 		return c.loss.replicas.note(c.run, e)
+	case history.NoteReplicasKeep:
+		c.run.keeping = keptMessages{declared: true, channel: strings.Clone(e.Channel)}
 	case history.NoteRebooted:
 		c.run.failedBoot = e.Defer
 	case history.NoteLeftOver:

@@ -14,7 +14,7 @@ import (
 //
 // A replica must have every message that was acked before the read began, and that a channel had
 // not finished when it ended. It may have others. Retention excuses a message, and damage to stored
-// data excuses the broker that it hit.
+// data excuses the broker that it hit. See replica_comparison.go for the finished messages.
 type replicaBacklog struct {
 	topic   *topic // nil unless a read has begun
 	askedAt int64
@@ -24,6 +24,11 @@ type replicaBacklog struct {
 	anyHas  map[string]bool
 	lacks   []lack
 	excused findings
+
+	whole        []wholeReplica
+	reported     map[[2]string]bool // The replica and message ID of each of lacks.
+	diverged     []Violation        // The finished messages that one of whole lacks.
+	missesFaults bool               // The replicas keep every message, but had none from before the end of the faults.
 
 	read     int64    // Number of replicas that were read.
 	nodes    []string // The brokers that have a replica.
@@ -46,7 +51,7 @@ func (b *replicaBacklog) note(r *run, e *history.Event) error {
 			return errors.New("the replicas are read only once")
 		}
 		b.topic, b.askedAt = r.topicNamed(e.Topic), e.T
-		b.found, b.anyHas = map[string]bool{}, map[string]bool{}
+		b.found, b.anyHas, b.reported = map[string]bool{}, map[string]bool{}, map[[2]string]bool{}
 		if e.Text == history.MovesLeaders {
 			b.moving = r.onBrokers.of(anyBroker).open(disruptiveCall, e.T)
 		}
@@ -61,9 +66,10 @@ func (b *replicaBacklog) note(r *run, e *history.Event) error {
 		b.found[id], b.anyHas[id] = true, true
 	case history.NoteReplicaRead:
 		b.checkReplica(r, e)
-		clear(b.found)
+		b.found = map[string]bool{}
 	case history.NoteReplicasDone:
 		b.moving.end(e.T)
+		b.compare(r)
 		b.complete = true
 		b.why = cmp.Or(strings.Clone(e.Text), b.why)
 	}
@@ -80,6 +86,9 @@ func (b *replicaBacklog) checkReplica(r *run, e *history.Event) {
 	b.read++
 	b.nodes = withName(b.nodes, broker)
 	damage := r.onBrokers.since(r.brokers.of(broker), r.origin, dataDamaged)
+	if r.keeping.declared && channel == r.keeping.channel {
+		b.whole = append(b.whole, wholeReplica{broker, replica, strings.Clone(e.Pos), b.found, e.T, damage})
+	}
 	for m := r.waiting.first; m != nil; m = m.next {
 		if !b.owes(m, channel, e.Pos) {
 			continue
@@ -89,13 +98,21 @@ func (b *replicaBacklog) checkReplica(r *run, e *history.Event) {
 			b.owing = withName(b.owing, broker)
 		case r.mayHaveExpired(m.topic, m.firstAttempt(), e.T):
 			b.excused.excuse(retentionLimit)
-		case b.excused.excuse(damage):
-			b.why = cmp.Or(b.why, replica+" lacks messages, but a fault had damaged or erased that broker's data")
+		case b.excuseDamage(damage, replica):
 		default:
 			b.owing = withName(b.owing, broker)
 			b.lacks = append(b.lacks, lack{m, broker, replica, channel, e.T})
+			b.reported[[2]string{replica, m.String()}] = true
 		}
 	}
+}
+
+// excuseDamage reports whether damage to a broker's data excuses a message that its replica lacks.
+func (b *replicaBacklog) excuseDamage(damage excuseCause, replica string) bool {
+	if damage != 0 {
+		b.why = cmp.Or(b.why, replica+" lacks messages, but a fault had damaged or erased that broker's data")
+	}
+	return b.excused.excuse(damage)
 }
 
 func withName(names []string, name string) []string {
@@ -146,6 +163,9 @@ func (b *replicaBacklog) addViolations(r *run, found *findings) {
 			"%s, acked at %s and not finished, was missing on %s at %s, although the system considered that replica up to date",
 			l.message, r.at(l.ackedAt), l.replica, r.at(l.at))})
 	}
+	for _, v := range b.diverged {
+		found.add(v)
+	}
 }
 
 // evidence returns the number of replicas for the hazard replica-read. If the hazard is not tested
@@ -163,6 +183,8 @@ func (b *replicaBacklog) evidence() (replicas int64, why string) {
 		return 0, "the system listed no replica"
 	case len(b.nodes) == 1:
 		return 0, "the topic had a replica only on " + b.nodes[0]
+	case b.missesFaults:
+		return 0, "no replica had a message from the time of the faults"
 	case idle >= 0:
 		return 0, "the replicas on " + b.nodes[idle] + " had to store no unfinished message"
 	}

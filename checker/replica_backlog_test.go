@@ -62,6 +62,40 @@ func TestEachCurrentReplicaMustHaveTheBacklog(t *testing.T) {
 	}
 }
 
+// Message 1 is acked and finished before the kill, and message 2 is the backlog after it.
+func TestReplicasThatKeepEveryMessageMustAgreeOnTheTimeOfTheFaults(t *testing.T) {
+	const (
+		keeps   = "10 h replicas-keep;"
+		backlog = killOne + deliveredAtOnce + "24000 p1 attempt 2; 24001 p1 ack 2; 26001 o1 consume p1-2 @2;" +
+			replicasAsked + "25100 h replica-has broker-1 p1-2; 25200 h replica-has broker-2 p1-2;"
+		refused = "300 p1 attempt 3; 301 p1 unknown 3; 302 p1 gave-up 3; 25100 h replica-has broker-1 p1-3;"
+	)
+	for name, c := range map[string]struct {
+		lines   string
+		missing int64
+		why     string
+	}{
+		"both have it":                    {lines: keeps + firstHas + secondHas},
+		"one lacks it":                    {lines: keeps + firstHas, missing: 1},
+		"the first lacks it":              {lines: keeps + secondHas, missing: 1},
+		"they need not keep it":           {lines: firstHas},
+		"only another channel keeps it":   {lines: "10 h replicas-keep channel=other;" + firstHas, why: "time of the faults"},
+		"none has it":                     {lines: keeps, why: "time of the faults"},
+		"one lacks a message without ack": {lines: keeps + firstHas + secondHas + refused},
+		"it may have expired":             {lines: keeps + firstHas + "1 h retention defer=20000;"},
+		"one was damaged":                 {lines: keeps + firstHas + strings.ReplaceAll(killRest, "kill", "file-damage"), why: "damaged or erased"},
+	} {
+		v := hazardVerdict(t, hazardConfig(2), c.lines+backlog+bothRead)
+		if p := v.property(t, NoDataLoss); p.Total != c.missing {
+			t.Errorf("%s: the violations are %+v, want %d", name, p.Violations, c.missing)
+		}
+		h := v.Hazards[slices.IndexFunc(v.Hazards, func(h Hazard) bool { return h.Name == HazardReplicaRead })]
+		if h.Tested != (c.why == "") || !strings.Contains(h.Why, c.why) {
+			t.Errorf("%s: the hazard is %+v, want the reason %q", name, h, c.why)
+		}
+	}
+}
+
 func TestAPartitionsReplicaMustHaveItsOwnMessages(t *testing.T) {
 	lines := "200 p1 attempt 2; 201 p1 ack 2 pos=1/0; 300 p1 attempt 3; 301 p1 ack 3 pos=11/0;" + deliveredAtOnce +
 		replicasAsked + "25100 h replica-has broker-1 p1-2; 25101 h replica-read broker-1 pos=1; 25201 h replica-read broker-2 pos=1; 25300 h replicas-done;" +

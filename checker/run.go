@@ -47,6 +47,7 @@ type run struct {
 	sent            sent     // Cache of the last parsed message ID.
 	batched         bool     // At least one request had several messages.
 
+	keeping keptMessages
 	waiting waitingList
 	quiet   quietWindow
 }

@@ -148,7 +148,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 		e.Topic, e.Target, e.ID = testTopic, args[0], longID(args[1])
 	case "replica-read":
 		e.Topic, e.Target = testTopic, args[0]
-	case "read-back", "unreadable", "retention", "replicas-asked", "replicas-done":
+	case "read-back", "unreadable", "retention", "replicas-keep", "replicas-asked", "replicas-done":
 		e.Topic = testTopic
 	case "phase":
 		e.Ev, e.What = history.Phase, args[0]

@@ -42,6 +42,7 @@ func (c *Checker) attempt(e *history.Event) error {
 	c.run.joinBatch(m, e)
 	m.tries = append(m.tries, try{at: e.T, batch: p.request.offsets})
 	m.topic.sent = e.T
+	c.run.keeping.attempted(e)
 	m.topic.expiry.attempted(m, e.T)
 	p.openTries++
 	p.sentinel = 0 // A new send means that the producer's last message is not known yet.

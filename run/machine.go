@@ -33,6 +33,8 @@ type Config struct {
 	// SlowStarts is true if a process takes much longer to start than the plan allows for, as a
 	// container does. A timed fault then waits until some broker serves, and a stop until its target is ready.
 	SlowStarts bool
+	// KeepsFinished is true if the topic retains the messages that all channels have finished.
+	KeepsFinished bool
 	// StartsAfter lists, by process, the processes that must be ready before its first start. If it is
 	// nil, the programs of an application start one after another.
 	StartsAfter map[string][]string
@@ -114,7 +116,7 @@ func New(c Config) *Machine {
 	m.admin = administration{enabled: c.Administers, replicas: c.Plan.Target.Copies()}
 	m.undoesDirectories = c.UndoesDirectories
 	m.reboot.allowed = c.RealTime && !m.externalBrokers() && c.Plan.Target.Size() > 1
-	m.replicas = newReplicaReading(c.Plan)
+	m.replicas = newReplicaReading(c)
 	m.waits.slowStarts = c.SlowStarts
 	m.application.startsAfter = c.StartsAfter
 	m.adaptFaults(c)
@@ -404,7 +406,8 @@ func (m *Machine) enter(phase string) {
 // message is sent. If consumers start only after the chaos phase, there are none. The topic
 // then keeps its messages until a channel exists, as in NSQ.
 func (m *Machine) create() {
-	m.do(Effect{Kind: Create, Channels: slices.DeleteFunc(m.plan.Workload.Channels(), m.awaitsCreation)})
+	m.announceKeeping()
+	m.do(Effect{Kind: Create, Channels: m.replicas.withUnread(slices.DeleteFunc(m.plan.Workload.Channels(), m.awaitsCreation))})
 }
 
 // createChannels is like create, for the channels that did not exist during the chaos phase.

@@ -12,6 +12,8 @@ import (
 // This file leaves a backlog after the faults have ended, and has it read on each replica. The
 // consumers keep running and only hold back their answers. A restart would bring back the messages
 // that a broker has stranded, and so hide them from the drain.
+//
+// The read also covers the earlier messages, if the topic keeps them or unread.go adds a channel that does.
 
 const (
 	// The backlog is complete after this many acks, or after this time.
@@ -34,19 +36,49 @@ type Replica struct {
 // replicaReading is the state of the two stages.
 type replicaReading struct {
 	// finishedOn has the messages that some channel has not finished, with the channels that have.
-	// The history lists only these on each replica, because a log also has all the others.
+	// The history lists only these on a replica that need not keep the others.
 	finishedOn map[string][]string
 	channels   int
+
+	keeps     bool   // the topic, or its channel keptIn, keeps every message
+	keptIn    string // unreadChannel or ""
+	announced bool   // the history says so
 
 	acksBefore int64
 	done       bool
 }
 
-func newReplicaReading(plan scenarios.Plan) replicaReading {
-	if !plan.Phases.ReadReplicas {
+func newReplicaReading(c Config) replicaReading {
+	if !c.Plan.Phases.ReadReplicas {
 		return replicaReading{}
 	}
-	return replicaReading{finishedOn: map[string][]string{}, channels: len(channelsOf(plan.Workload))}
+	r := replicaReading{finishedOn: map[string][]string{}, channels: len(channelsOf(c.Plan.Workload)), keeps: c.KeepsFinished}
+	if !r.keeps && mayAddUnreadChannel(c.Plan) {
+		r.keeps, r.keptIn = true, unreadChannel
+	}
+	return r
+}
+
+// withUnread returns the channels, and the one that nobody reads if the run has it.
+func (r *replicaReading) withUnread(channels []string) []string {
+	if r.keptIn == "" {
+		return channels
+	}
+	return append(channels, r.keptIn)
+}
+
+// lists reports whether the history lists a message that is on a replica.
+func (r *replicaReading) lists(replica Replica, id string) bool {
+	_, unfinished := r.finishedOn[id]
+	return unfinished || r.keeps && replica.Channel == r.keptIn
+}
+
+// announceKeeping tells the checker which replicas keep every message, before the first one is sent.
+func (m *Machine) announceKeeping() {
+	if r := &m.replicas; r.keeps && !r.announced {
+		r.announced = true
+		m.record(history.Event{Ev: history.Note, What: history.NoteReplicasKeep, Topic: m.plan.Workload.Topic, Channel: r.keptIn})
+	}
 }
 
 func (r *replicaReading) observe(e *history.Event) {
@@ -96,7 +128,7 @@ func (m *Machine) replicasStage() stage {
 			unowed := func(channel string) bool {
 				return m.awaitsCreation(channel) || strings.HasSuffix(channel, scenarios.Ephemeral)
 			}
-			m.do(Effect{Kind: ReadReplicas, Channels: slices.DeleteFunc(channelsOf(m.plan.Workload), unowed)})
+			m.do(Effect{Kind: ReadReplicas, Channels: m.replicas.withUnread(slices.DeleteFunc(channelsOf(m.plan.Workload), unowed))})
 		},
 		done:      func() bool { return m.replicas.done },
 		onTimeout: func() { m.replicasRead(&Event{Text: "the read did not end in time"}) },
@@ -124,7 +156,7 @@ func (m *Machine) replicasRead(ev *Event) {
 	}
 	for _, r := range ev.Replicas {
 		for _, id := range r.IDs {
-			if _, open := m.replicas.finishedOn[id]; open {
+			if m.replicas.lists(r, id) {
 				note(history.Event{What: history.NoteReplicaHas, Target: r.Node, Channel: r.Channel, ID: id})
 			}
 		}

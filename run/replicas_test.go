@@ -4,7 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"pestle/faults"
 	"pestle/history"
+	"pestle/scenarios"
 )
 
 func readingMachine(t *testing.T) *Machine {
@@ -46,5 +48,40 @@ func TestTheHistoryListsOnlyTheUnfinishedMessagesOfAReplica(t *testing.T) {
 	}
 	if !slices.Equal(listed, []string{"open"}) {
 		t.Errorf("the history lists %q", listed)
+	}
+}
+
+func TestTheHistoryListsEveryMessageOfAReplicaThatKeepsThem(t *testing.T) {
+	plan := planOf()
+	plan.Phases.ReadReplicas = true
+	m := New(Config{Plan: plan, KeepsFinished: true})
+	if !m.replicas.lists(Replica{Node: "broker-1"}, "finished") {
+		t.Error("a finished message is left out")
+	}
+}
+
+func TestAQueueGetsAChannelThatNobodyReads(t *testing.T) {
+	wipe := faults.Fault{Kind: faults.Wipe, Target: "broker-1"}
+	for name, c := range map[string]struct {
+		change func(*scenarios.Plan)
+		want   bool
+	}{
+		"Pestle's broker":           {func(*scenarios.Plan) {}, true},
+		"RabbitMQ":                  {func(p *scenarios.Plan) { p.Target.Kind = "rabbitmq" }, true},
+		"a system that is a log":    {func(p *scenarios.Plan) { p.Target.Kind = "kafka" }, false},
+		"no fault on a broker":      {func(p *scenarios.Plan) { p.Faults[0].Target = "producer-1" }, false},
+		"no read":                   {func(p *scenarios.Plan) { p.Phases.ReadReplicas = false }, false},
+		"the first channel is late": {func(p *scenarios.Plan) { p.Workload.Consumers[0].Late = second }, false},
+		"too many messages":         {func(p *scenarios.Plan) { p.Workload.Producers[0].Interval = 1000 }, false},
+		"Pestle's broker is wiped":  {func(p *scenarios.Plan) { p.Faults[0] = wipe }, true},
+		"RabbitMQ is wiped":         {func(p *scenarios.Plan) { p.Target.Kind, p.Faults[0] = "rabbitmq", wipe }, false},
+	} {
+		plan := planOf(faults.Fault{Kind: faults.Kill, Target: "broker-1"})
+		plan.Target.Kind, plan.Phases.ReadReplicas, plan.Workload.Producers[0].Interval = "pestle", true, second
+		c.change(&plan)
+		reading := newReplicaReading(Config{Plan: plan})
+		if got := slices.Contains(reading.withUnread(nil), unreadChannel); got != c.want {
+			t.Errorf("%s: the channel is added: %t, want %t", name, got, c.want)
+		}
 	}
 }

@@ -268,6 +268,7 @@ func (l *runner) prepare(ctx context.Context) error {
 	if host, ok := l.Host.(orderedHost); ok {
 		config.StartsAfter = host.StartsAfter()
 	}
+	_, config.KeepsFinished = l.system.(systems.Keeper)
 	l.machine = run.New(config)
 	l.inbox = newInbox(l.Dir, scenarios.Streams(l.Plan), l.sink)
 	l.history, err = newHistoryWriter(rundir.History(l.Dir, scenarios.Harness))

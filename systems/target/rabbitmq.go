@@ -46,8 +46,9 @@ func rabbitmq() Kind {
 			forInstalled(Setting{Name: "shared_store", About: "which messages classic queues keep in the node's shared message store: those from 4,096 bytes on (large), or all", Choices: []string{"large", "all"}}),
 			thresholdsSetting("a node rolls its write-ahead log every 1,024 entries and its segments every 256, and may take a snapshot as often; the shared store of classic queues has files of 256 KiB, and a version 1 index flushes its journal every 256 entries"),
 		},
-		Can:             []Capability{Requeue, Leader, MetadataLeader, PeerLinks, Wipe, TopicAdmin, Reassign, SetReplicas, Resize, Upgrade, FinishUpgrade, ReplicaRead},
-		cannotElsewhere: Reasons{ReplicaRead: "only erl_call can read a follower, and Pestle knows the cookie only of the nodes that it starts"},
+		Can:                []Capability{Requeue, Leader, MetadataLeader, PeerLinks, Wipe, TopicAdmin, Reassign, SetReplicas, Resize, Upgrade, FinishUpgrade, ReplicaRead},
+		ReadsUnreadChannel: true,
+		cannotElsewhere:    Reasons{ReplicaRead: "only erl_call can read a follower, and Pestle knows the cookie only of the nodes that it starts"},
 		Actions: []Action{
 			{Name: "rebalance", About: "spreads the leaders of all queues evenly over the nodes", Cluster: true},
 			{Name: "maintenance", About: "puts the target into maintenance mode for 3 s, which closes its client connections and moves its leaders", Cluster: true},

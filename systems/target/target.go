@@ -208,6 +208,9 @@ type Kind struct {
 
 	// ReadMovesLeaders says that the capability ReplicaRead makes each replica the leader in turn.
 	ReadMovesLeaders bool
+	// ReadsUnreadChannel says that the system removes finished messages, and that a run may keep them
+	// for the capability ReplicaRead in a channel that nobody reads.
+	ReadsUnreadChannel bool
 
 	// Lacks maps each scenario key that the system does not support, such as
 	// workload.defer, to the reason. It is derived from the field Cannot.
