@@ -60,11 +60,11 @@ func Hazards() []HazardEntry {
 		Name: HazardDirectoryLoss, Means: "all brokers lose power over a backlog, in a way that can undo changes of directories", Finds: "a missing sync of a directory",
 		Example: overBacklog("kind: power-loss, target: brokers, model: total, for: 500ms"),
 	}, {
-		Name: HazardWriteError, Means: "a write fails, and a backlog lasts until that broker has exited or crashed", Finds: "an ignored write error",
-		Example: overBacklog("kind: disk-full, target: broker-1, for: 1s") + ", {kind: kill, target: broker-1, " + later,
+		Name: HazardWriteError, Means: "a write to a file with messages fails, and a backlog lasts until that broker has exited or crashed", Finds: "an ignored write error",
+		Example: overBacklog(`kind: disk-write-short, target: broker-1, count: 1, files: "{messages}", for: 1s`) + ", {kind: kill, target: broker-1, " + later,
 	}, {
-		Name: HazardSyncError, Means: "a sync fails, and a backlog lasts until that broker has lost power", Finds: "a failed sync that is ignored or tried again",
-		Example: overBacklog("kind: fsync-error, target: broker-1, count: 1, action: files-only, for: 1s") + ", {kind: power-loss, target: broker-1, " + later,
+		Name: HazardSyncError, Means: "a sync of a file with messages fails, and a backlog lasts until that broker has lost power", Finds: "a failed sync that is ignored or tried again",
+		Example: overBacklog(`kind: fsync-error, target: broker-1, count: 1, files: "{messages}", for: 1s`) + ", {kind: power-loss, target: broker-1, " + later,
 	}, {
 		Name: HazardPartition, Means: "the leader gets publishes while it is cut off from the majority, until it is replaced or the recovery bound has passed", Finds: "a leader that acknowledges alone",
 		Example: "{kind: partition, target: leader, shape: isolate, for: 15s, when: last}, with one producer for each broker", cluster: true,

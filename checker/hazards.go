@@ -86,6 +86,8 @@ func (h *hazards) note(e *history.Event) {
 		h.outages.restarted(h.run.brokers.of(e.Target))
 	case history.NoteLeads, history.NoteLeader:
 		h.failovers.led(e.Size, h.run.brokers.of(e.Target), h.replicas.moving == nil)
+	case history.NoteMetMessages:
+		h.outages.metMessages(e)
 	case history.NoteInstance:
 		h.outages.sighted(e)
 	}

@@ -36,6 +36,8 @@ const (
 	diskFull  = "1000 h fault disk-full broker-1 effective 9; 1500 h fault disk-full broker-1 ended 9;"
 	syncFails = "1000 h fault fsync-error broker-1 effective 9; 1500 h fault fsync-error broker-1 ended 9;"
 
+	metMessages = "1200 h met-messages target=broker-1;"
+
 	firstLeads    = "50 h leads broker-1 what=leader; 60 p1 connected target=broker-1;"
 	secondLeads   = "3000 h leads broker-2 what=leader;"
 	leaderCutOff  = "2000 h fault partition broker-1 effective 1 peer=broker-2; 2000 h fault partition broker-1 effective 1 peer=broker-3; 4000 h fault partition broker-1 ended 1;"
@@ -56,6 +58,10 @@ func asPowerLoss(lines string) string { return strings.ReplaceAll(lines, "kill",
 
 func asStop(lines string) string { return strings.ReplaceAll(lines, "kill", "stop") }
 
+func onOtherFiles(lines string) string {
+	return strings.Replace(lines, "effective 9;", "effective 9 text=elsewhere;", 1)
+}
+
 func undoingDirectories(lines string) string {
 	for _, ref := range []string{"1", "2", "3"} {
 		lines = strings.ReplaceAll(lines, "effective "+ref+";", "effective "+ref+" text=undoes;")
@@ -74,11 +80,16 @@ func hazardVerdict(t *testing.T, cfg Config, lines string) Verdict {
 	t.Helper()
 	events := script(hazardRun + strings.ReplaceAll(lines, ";", "\n")).events(t)
 	for i := range events {
+		if events[i].What == history.NoteMetMessages {
+			events[i].Ref = 9
+		}
 		switch events[i].Text {
 		case "undoes":
 			events[i].Text = history.UndoesDirectories
 		case "keeps":
 			events[i].Text = history.KeepsData
+		case "elsewhere":
+			events[i].Text = history.OnOtherFiles
 		}
 	}
 	return verdictOf(t, cfg, events)
@@ -137,6 +148,11 @@ func TestHazardsFollowFromTheHistory(t *testing.T) {
 		{"a model on one of three nodes", 3, undoingDirectories(killOne) + backlogDelivered, "node-crash power-loss"},
 
 		{"a failed write and a kill", 1, diskFull + killOne + backlogDelivered, "node-crash write-error"},
+		{"a failed write to a log", 1, onOtherFiles(diskFull) + killOne + backlogDelivered, "node-crash"},
+		{"a failed write to a log, and then to a journal", 1, onOtherFiles(diskFull) + metMessages + killOne + backlogDelivered, "node-crash write-error"},
+		{"a failed sync of a log", 1, onOtherFiles(syncFails) + asPowerLoss(killOne) + backlogDelivered, "node-crash power-loss"},
+		{"a failed sync of a log, and then of a journal", 1, onOtherFiles(syncFails) + metMessages + asPowerLoss(killOne) + backlogDelivered, "node-crash power-loss sync-error"},
+		{"an exit after a failed write to a log", 1, onOtherFiles(diskFull) + "1100 h exited broker-1; 1600 h restarted broker-1; 1700 h ready broker-1;" + backlogDelivered, ""},
 		{"a failed write and an exit", 1, diskFull + "1100 h exited broker-1; 1600 h restarted broker-1; 1700 h ready broker-1;" + backlogDelivered, "write-error"},
 		{"a failed write alone", 1, diskFull + backlogDelivered, ""},
 		{"a backlog that began after the failed write", 1, diskFull + killOne + deliveredAtOnce + "1700 p1 attempt 2; 1701 p1 ack 2; 9000 o1 consume p1-2 @2", "node-crash"},

@@ -40,8 +40,15 @@ type outage struct {
 type brokerLife struct {
 	crash             *fault // The fault that has killed it; nil if it runs.
 	undoesDirectories bool   // That fault can undo changes of directories.
-	failedWrite       *fault // The first since it last exited or crashed; nil if there is none.
-	failedSync        *fault // The first since it last lost power; nil if there is none.
+
+	failedWrite failedCall // The first since it last exited or crashed.
+	failedSync  failedCall // The first since it last lost power.
+}
+
+// failedCall is a failed call on a file that holds messages.
+type failedCall struct {
+	cause *fault // nil if no call has failed.
+	at    int64
 }
 
 // instance is the latest sighting of a broker's process.
@@ -87,17 +94,32 @@ func (o *outages) add(x outage) {
 func (o *outages) faultBegan(f *fault, variant string) {
 	broker := o.run.brokers.of(f.target)
 	life := o.life(broker)
-	switch kind := faults.Kind(f.kind); {
+	switch {
 	case f.cause == killed:
 		life.crash = f
 		life.undoesDirectories = variant == history.UndoesDirectories
 		o.crashed(f, broker)
 	case f.cause == stopped:
 		o.add(o.outageOfOne(HazardGracefulStop, f, broker))
-	case life.failedWrite == nil && (kind == faults.DiskFull || kind == faults.DiskWriteShort):
-		life.failedWrite = f
-	case life.failedSync == nil && kind == faults.FsyncError && variant != history.KeepsData:
-		life.failedSync = f
+	case variant != history.KeepsData && variant != history.OnOtherFiles:
+		life.recordError(f, f.began)
+	}
+}
+
+// metMessages handles a NoteMetMessages.
+func (o *outages) metMessages(e *history.Event) {
+	for _, f := range o.run.faults.byRef[e.Ref] {
+		o.life(o.run.brokers.of(f.target)).recordError(f, e.T)
+	}
+}
+
+// recordError handles a fault that has met a file with messages, if it fails writes or syncs.
+func (life *brokerLife) recordError(f *fault, at int64) {
+	switch kind := faults.Kind(f.kind); {
+	case life.failedWrite.cause == nil && (kind == faults.DiskFull || kind == faults.DiskWriteShort):
+		life.failedWrite = failedCall{f, at}
+	case life.failedSync.cause == nil && kind == faults.FsyncError:
+		life.failedSync = failedCall{f, at}
 	}
 }
 
@@ -157,10 +179,10 @@ func (o *outages) exited(broker int) {
 
 // followError adds the outage that shows what a disk error has cost, and forgets the error. The
 // backlog must reach back to the error, or the message that it hit may be gone already.
-func (o *outages) followError(failure **fault, hazard string, broker int) {
-	if f := *failure; f != nil {
-		o.add(outage{hazard: hazard, broker: broker, causes: []*fault{f}, began: f.began, resumed: never})
-		*failure = nil
+func (o *outages) followError(failure *failedCall, hazard string, broker int) {
+	if failure.cause != nil {
+		o.add(outage{hazard: hazard, broker: broker, causes: []*fault{failure.cause}, began: failure.at, resumed: never})
+		*failure = failedCall{}
 	}
 }
 

@@ -189,7 +189,7 @@ func (c controlInjector) Sample(ctx context.Context, f faults.Fault) (inject.Eff
 	s, err := pod.control().Status(ctx)
 	for _, imposed := range s.Faults {
 		if imposed.Ref == f.Ref && imposed.Bites > 0 {
-			return inject.Effect{On: inject.OnTarget(f, true)}, nil
+			return inject.Effect{On: inject.OnTarget(f, true), MetMessages: imposed.MetMessages}, nil
 		}
 	}
 	return inject.Effect{}, err
@@ -202,20 +202,17 @@ func (g *podGroup) reportLoggedEffects(p *pod) {
 	list := slices.Clone(p.activeFaults.list)
 	p.activeFaults.mu.Unlock()
 	for _, f := range list {
-		if on := g.loggedEffect(p, f.Ref); on != nil {
-			g.dispatcher.Report(driver.Actuation{Ref: f.Ref, On: on, At: stream.Now()})
+		if e := g.loggedEffect(p, f); e.On != nil {
+			g.dispatcher.Report(driver.Actuation{Ref: f.Ref, On: e.On, MetMessages: e.MetMessages, At: stream.Now()})
 		}
 	}
 }
 
-// loggedEffect searches a broker's log for evidence that the fault with this number took
-// effect. It returns the broker as the only affected party, or nil if there is no evidence.
-func (g *podGroup) loggedEffect(p *pod, ref int) []driver.Link {
-	log, err := os.ReadFile(g.objects.logPath(p.Name))
-	if err != nil || !bytes.Contains(log, fmt.Appendf(nil, control.Felt, ref)) {
-		return nil
-	}
-	return []driver.Link{{Process: p.Name}}
+// loggedEffect searches a broker's log for evidence that a fault took effect.
+func (g *podGroup) loggedEffect(p *pod, f faults.Fault) inject.Effect {
+	log, _ := os.ReadFile(g.objects.logPath(p.Name)) // a missing log has no evidence
+	hasLine := func(format string) bool { return bytes.Contains(log, fmt.Appendf(nil, format, f.Ref)) }
+	return inject.Effect{On: inject.OnTarget(f, hasLine(control.Felt)), MetMessages: hasLine(control.MetMessages)}
 }
 
 // Heal heals a disk or clock fault through the broker's fault injection port. If the broker
@@ -229,6 +226,7 @@ func (c controlInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effec
 	var out inject.Effect
 	for {
 		err := pod.activeFaults.withProcess(func() error {
+			out, _ = c.Sample(ctx, f) // if the port cannot be reached, Lift says so
 			bites, err := pod.control().Lift(ctx, f.Ref)
 			out.Evidence = fmt.Sprintf("control port: healed, hits=%d", bites)
 			if bites > 0 {
@@ -236,7 +234,8 @@ func (c controlInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effec
 			}
 			return err
 		}, func() error {
-			out.Evidence, out.On = "the process had exited before the fault was healed", c.group.loggedEffect(pod, f.Ref)
+			out = c.group.loggedEffect(pod, f)
+			out.Evidence = "the process had exited before the fault was healed"
 			return c.group.healAtRest(f)
 		})
 		if !isUnreachable(err) {

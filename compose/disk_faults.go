@@ -116,7 +116,7 @@ func (d *diskSet) afterExit(ctx context.Context, p *pod, e driver.Exit) driver.E
 		active, err := c.Idle(ctx, number)
 		for _, f := range active {
 			if f.Bites > 0 {
-				d.group.dispatcher.Report(driver.Actuation{Ref: f.Ref, On: []driver.Link{{Process: p.Name}}, At: stream.Now()})
+				d.group.dispatcher.Report(driver.Actuation{Ref: f.Ref, On: []driver.Link{{Process: p.Name}}, MetMessages: f.MetMessages, At: stream.Now()})
 			}
 		}
 		return err
@@ -171,7 +171,7 @@ func (i diskFaultInjector) Heal(ctx context.Context, f faults.Fault) (inject.Eff
 	return i.onEachDisk(ctx, f, (*holder.Client).Heal)
 }
 
-// onEachDisk returns the effect on the first disk on which the fault has had one.
+// onEachDisk returns the effect on the first disk on which the fault has met messages, or else has had any.
 func (i diskFaultInjector) onEachDisk(ctx context.Context, f faults.Fault, call func(*holder.Client, context.Context, int, faults.Fault) (inject.Effect, error)) (first inject.Effect, err error) {
 	p, err := i.disks.group.pod(f.Target)
 	if err != nil {
@@ -182,7 +182,7 @@ func (i diskFaultInjector) onEachDisk(ctx context.Context, f faults.Fault, call 
 	}
 	err = i.disks.apply(ctx, "reach", p, func(c *holder.Client, ctx context.Context, number int) error {
 		e, err := call(c, ctx, number, f)
-		if len(first.On) == 0 {
+		if len(first.On) == 0 || e.MetMessages && !first.MetMessages {
 			first = e
 		}
 		return err

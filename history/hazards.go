@@ -5,6 +5,7 @@ package history
 const (
 	UndoesDirectories = "can undo unsynced changes of directories" // for a power loss
 	KeepsData         = "a later sync can save the data"           // for a failed sync
+	OnOtherFiles      = "has met no file that holds messages"      // for a failed write or sync; see NoteMetMessages
 )
 
 // Values of Event.What in the notes that only provide evidence of hazards. They excuse nothing.
@@ -12,6 +13,9 @@ const (
 	// NoteLeader says that a status poll showed the broker Target as the leader of the workload's
 	// topic, and that the previous such note named another broker.
 	NoteLeader = "leader"
+	// NoteMetMessages says that the fault Ref, which took effect with the text OnOtherFiles, has now failed
+	// a call of the broker Target on a file that holds messages.
+	NoteMetMessages = "met-messages"
 	// NoteInstance says that the broker at Target answered a request that had begun Defer ns earlier.
 	// Text is the same in all answers of one run of the broker's process.
 	NoteInstance = "instance"

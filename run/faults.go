@@ -22,6 +22,8 @@ type action struct {
 	cuts     int64  // number of restarts interrupted so far
 	affected []link // processes and links on which the fault took effect
 	evidence string // evidence that the fault happened
+
+	metMessages bool // it has failed a write or sync of a file that holds messages
 }
 
 // link identifies a pair of processes, or a single process if peer is "".
@@ -313,8 +315,10 @@ func (m *Machine) recordEffect(a *action, ev *Event) {
 		at.process, at.peer = at.peer, at.process
 	}
 	if slices.Contains(a.affected, at) {
+		m.recordMetMessages(a, ev)
 		return
 	}
+	a.metMessages = ev.MetMessages || a.fault.Files == faults.MessageFiles
 	if a.affected = append(a.affected, at); len(a.affected) == 1 && !m.isStep(a) {
 		m.effective++
 		m.scheduler.Effective(a.fault.Ref, m.planTime(m.now))
@@ -326,21 +330,31 @@ func (m *Machine) recordEffect(a *action, ev *Event) {
 	m.recordFault(a, history.EdgeEffective, at, ev.At)
 }
 
+// recordMetMessages records that a fault which began on other files has met one that holds messages.
+func (m *Machine) recordMetMessages(a *action, ev *Event) {
+	if ev.MetMessages && m.variantOf(a, history.EdgeEffective) == history.OnOtherFiles {
+		a.metMessages = true
+		m.record(history.Event{T: ev.At, Ev: history.Note, What: history.NoteMetMessages, Target: ev.Process, Ref: a.fault.Ref})
+	}
+}
+
 func (m *Machine) recordFault(a *action, edge string, at link, t int64) {
 	m.record(history.Event{
 		T: t, Ev: history.Fault, What: string(a.fault.Kind), Target: at.process, Peer: at.peer, Edge: edge, Ref: a.fault.Ref,
-		Text: m.variantOf(a.fault, edge),
+		Text: m.variantOf(a, edge),
 	})
 }
 
 // variantOf returns the text of a fault's event, which tells the checker what the fault can lose.
-func (m *Machine) variantOf(f faults.Fault, edge string) string {
-	switch {
+func (m *Machine) variantOf(a *action, edge string) string {
+	switch f := a.fault; {
 	case edge != history.EdgeEffective:
 	case f.Kind == faults.PowerLoss && m.undoesDirectories != nil && m.undoesDirectories(f):
 		return history.UndoesDirectories
 	case f.Kind == faults.FsyncError && f.FailsCall():
 		return history.KeepsData
+	case !a.metMessages && (f.Kind == faults.DiskFull || f.Kind == faults.DiskWriteShort || f.Kind == faults.FsyncError):
+		return history.OnOtherFiles
 	}
 	return ""
 }

@@ -38,3 +38,19 @@ func TestNoFaultAtAFileOperationInARequestedQuietPeriod(t *testing.T) {
 		{200, "calling broker-1 read 1.log", ""},
 	})
 }
+
+func TestTheHistorySaysWhenADiskFaultMeetsMessages(t *testing.T) {
+	plan := planOf(faults.Fault{Kind: faults.DiskFull, Target: "broker-1", For: second, Anchor: faults.Anchor{At: second}})
+	play(t, booted(t, plan), []script{
+		{1500, "imposed 1", "impose disk-full"},
+		{1510, "touched-log 1 broker-1", "disk-full on other files of broker-1"},
+		{1520, "touched-log 1 broker-1", ""},
+		{1530, "touched 1 broker-1", "met-messages broker-1"},
+		{1540, "touched 1 broker-1", ""},
+	})
+	play(t, booted(t, plan), []script{
+		{1500, "imposed 1", "impose disk-full"},
+		{1510, "touched 1 broker-1", "disk-full effective of broker-1"},
+		{1520, "touched 1 broker-1", ""},
+	})
+}

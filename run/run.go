@@ -81,7 +81,7 @@ const (
 	Woke     EventKind = iota // time has passed; no other field is set
 	Ready                     // Process is ready; if Text is set, the broker responds but has excluded itself from the cluster for that reason
 	Exited                    // Process has exited; the field End says how, and Text has its exit status and log tail
-	Touched                   // fault Ref took effect for the first time on Process, or on its link to Peer
+	Touched                   // fault Ref took effect on Process, or on its link to Peer
 	Imposed                   // fault Ref was injected; Text is the evidence
 	Missed                    // fault Ref could not be injected because its target had just exited
 	Lifted                    // fault Ref was healed; Text is the evidence
@@ -122,6 +122,8 @@ type Event struct {
 	Text    string
 	Survey  history.Survey
 	Slow    bool // the status poll timed out or took long, so Survey may be incomplete or out of date
+
+	MetMessages bool // with Touched: the fault has failed a write or sync of a file that holds messages
 
 	Replicas []Replica
 }

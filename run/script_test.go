@@ -105,7 +105,9 @@ func eventOf(text string, now int64) (ev Event, lines []history.Event) {
 		ends := map[string]End{"killed": Killed, "stopped": InOrder, "ended": ByItself, "crashed": Crashed}
 		ev = Event{Kind: Exited, Process: words[1], End: ends[words[2]], Text: "its words"}
 	case "touched":
-		ev = Event{Kind: Touched, Ref: n, Process: words[2], Peer: words[3]}
+		ev = Event{Kind: Touched, Ref: n, Process: words[2], Peer: words[3], MetMessages: true}
+	case "touched-log":
+		ev = Event{Kind: Touched, Ref: n, Process: words[2]}
 	case "imposed", "missed", "lifted":
 		ev = Event{Kind: map[string]EventKind{"imposed": Imposed, "missed": Missed, "lifted": Lifted}[words[0]], Ref: n}
 	case "accepted", "reconfigured", "declined":
@@ -146,6 +148,8 @@ func words(e *Effect) string {
 			return ""
 		case l.Ev == history.Phase:
 			return "phase " + l.What
+		case l.Text == history.OnOtherFiles:
+			return l.What + " on other files of " + l.Target
 		case l.Ev == history.Fault:
 			return strings.TrimSpace(fmt.Sprintf("%s %s of %s %s", l.What, l.Edge, l.Target, l.Peer))
 		}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"pestle/faults"
+	"pestle/run"
 	"pestle/sim/disk"
 )
 
@@ -35,7 +36,13 @@ func diskFault(kind disk.Kind) injection {
 	return injection{
 		begin: func(w *world, _ int64, a action) {
 			f, b := a.fault, w.brokerOf(a.process)
-			b.disk.Inject(disk.Fault{Kind: kind, Permille: f.Rate, Times: f.Count, Factor: f.Factor, Felt: w.effectCallback(a)})
+			b.disk.Inject(disk.Fault{
+				Kind: kind, Permille: f.Rate, Times: f.Count, Factor: f.Factor, OnlyMessages: f.Files == faults.MessageFiles,
+				Felt: w.effectCallback(a),
+				MetMessages: func() {
+					w.notifyMachine(run.Event{Kind: run.Touched, Ref: f.Ref, Process: a.process.name, MetMessages: true})
+				},
+			})
 		},
 		end: func(w *world, now int64, a action) {
 			b := w.brokerOf(a.process)

@@ -70,7 +70,7 @@ func (f *chaosMachine) Open(path string, log *slog.Logger) (datadir.FS, server.C
 	if err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("data directory: %w", err), l.Close())
 	}
-	d, err := disk.Open(path, disk.Options{Slow: f.disk == "slow", Lying: f.disk == "lying", Felt: logFaultEffect})
+	d, err := disk.Open(path, disk.Options{Slow: f.disk == "slow", Lying: f.disk == "lying", Felt: logFaultEffect, MetMessages: logMetMessages})
 	if err != nil {
 		return nil, nil, errors.Join(err, lock.Close(), l.Close())
 	}
@@ -83,6 +83,8 @@ func (f *chaosMachine) Open(path string, log *slog.Logger) (datadir.FS, server.C
 // logFaultEffect logs to standard error that the fault with this number has taken effect.
 // Unlike an in-memory counter, the log line survives if the process dies.
 func logFaultEffect(ref int) { fmt.Fprintf(os.Stderr, control.Felt, ref) }
+
+func logMetMessages(ref int) { fmt.Fprintf(os.Stderr, control.MetMessages, ref) }
 
 // chaosDir adapts a fault-injecting disk to the broker's datadir.FS interface.
 type chaosDir struct {

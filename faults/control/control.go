@@ -28,6 +28,9 @@ const BrokerCommand = "chaos-broker"
 // argument is the fault's number in the plan.
 const Felt = "this broker feels fault %d\n"
 
+// MetMessages is like Felt, for the first failed call on a file that holds messages.
+const MetMessages = "fault %d has met a file that holds messages\n"
+
 // MaxRequest is the longest body of a request in bytes.
 const MaxRequest = 64 << 10
 
@@ -74,6 +77,8 @@ type Imposed struct {
 	Ref   int         `json:"ref"`
 	Kind  faults.Kind `json:"kind"`
 	Bites int64       `json:"bites"`
+
+	MetMessages bool `json:"met_messages,omitempty"` // it has failed a write or sync of a file that holds messages
 }
 
 // Clock describes how a process's clocks deviate from the machine's time.

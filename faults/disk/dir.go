@@ -33,6 +33,10 @@ type Options struct {
 	// Felt, if not nil, is called with a fault's number when the fault first takes effect
 	// in this process.
 	Felt func(ref int)
+
+	// MetMessages is like Felt, for the first failed call on a file that holds messages. If that is
+	// the fault's first effect, it is called before Felt.
+	MetMessages func(ref int)
 }
 
 // spinningSyncTime is the minimum duration of a sync with Options.Slow.
@@ -108,6 +112,7 @@ func (d *Dir) note(r record) error {
 	d.m.apply(&r)
 	for _, file := range before {
 		if d.m.Files[file] == nil {
+			delete(d.contents, file)
 			if err := os.Remove(d.link(file)); err != nil {
 				return fmt.Errorf("delete the saved copy of a removed file: %w", err)
 			}
@@ -163,7 +168,7 @@ func (d *Dir) Create(name string) (*File, error) {
 }
 
 func (d *Dir) create(name string) (*File, error) {
-	if d.shouldInject(faults.DiskFull) {
+	if d.shouldFail(faults.DiskFull, d.newFile(d.name(name))) {
 		return nil, &fs.PathError{Op: "create", Path: d.name(name), Err: syscall.ENOSPC}
 	}
 	if _, err := d.adopt(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -180,6 +185,7 @@ func (d *Dir) create(name string) (*File, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
+	d.follow(file, d.name(name))
 	return &File{disk: &d.Disk, id: file, name: d.name(name), file: f}, nil
 }
 
@@ -195,6 +201,7 @@ func (d *Dir) Open(name string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
+	d.follow(file, d.name(name))
 	return &File{disk: &d.Disk, id: file, name: d.name(name), file: f}, nil
 }
 

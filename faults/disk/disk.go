@@ -19,6 +19,8 @@ type Disk struct {
 	idle    bool // no process is using the disk, so faults are suspended
 	faults  map[faults.Kind]*fault
 	changed chan struct{} // closed and replaced whenever a fault is healed
+
+	contents map[uint64]*fileContent // by file number
 }
 
 // store locates the real files of a Disk and records changes to their durability state.

@@ -26,6 +26,12 @@
 // The directory entries of a rename are kept or lost together, as in a journaling file
 // system. sim/disk has no renames.
 //
+// # Files that hold messages
+//
+// A fault with faults.MessageFiles fails only the calls on a file that holds the workload's messages,
+// or gets them with that call. On a full disk, a blank file counts too, if it was created under the same
+// name as such a file, apart from numbers. Other faults record whether they have met such a file.
+//
 // # Other programs
 //
 // Loose injects the same faults into files whose names another file system manages. Package

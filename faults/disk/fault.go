@@ -14,6 +14,8 @@ type fault struct {
 	draw *random.Stream
 	left int64 // operations still to fail, for faults that have a Count
 	hits int64
+
+	metMessages bool
 }
 
 // Imposed describes an active fault. Bites counts how often the fault affected an operation
@@ -22,6 +24,8 @@ type Imposed struct {
 	Ref   int         `json:"ref"`
 	Kind  faults.Kind `json:"kind"`
 	Bites int64       `json:"bites"`
+
+	MetMessages bool `json:"met_messages,omitempty"` // it has failed a write or sync of a file that holds messages
 }
 
 // Does reports whether Impose can inject faults of kind k. A power loss is injected with
@@ -115,7 +119,7 @@ func (d *Disk) Faults() []Imposed {
 	list := []Imposed{}
 	for _, spec := range faults.Kinds() {
 		if f := d.faults[spec.Kind]; f != nil {
-			list = append(list, Imposed{f.Ref, f.Kind, f.hits})
+			list = append(list, Imposed{f.Ref, f.Kind, f.hits, f.metMessages})
 		}
 	}
 	return list
@@ -123,17 +127,28 @@ func (d *Disk) Faults() []Imposed {
 
 // shouldInject reports whether an active fault of this kind affects the current operation.
 // If so, it records that the fault took effect.
-func (d *Disk) shouldInject(kind faults.Kind) bool {
+func (d *Disk) shouldInject(kind faults.Kind) bool { return d.shouldFail(kind, noFile) }
+
+// shouldFail is shouldInject for a fault that can be aimed at the files that hold messages.
+func (d *Disk) shouldFail(kind faults.Kind, holdsMessages subject) bool {
 	f := d.faults[kind]
 	if f == nil || d.idle || f.Rate != 0 && !f.draw.Permille(f.Rate) {
 		return false
 	}
+	if f.Count > 0 && f.left == 0 {
+		return false
+	}
+	meets := holdsMessages()
+	if f.Files == faults.MessageFiles && !meets {
+		return false
+	}
 	if f.Count > 0 {
-		if f.left == 0 {
-			return false
-		}
 		f.left--
 	}
+	if meets && !f.metMessages && d.options.MetMessages != nil {
+		d.options.MetMessages(f.Ref)
+	}
+	f.metMessages = f.metMessages || meets
 	d.recordHit(f)
 	return true
 }

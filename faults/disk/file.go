@@ -65,9 +65,9 @@ func (f *File) WriteAt(p []byte, off int64) (int, error) {
 		return 0, err
 	}
 	switch n := int64(len(p)); {
-	case off+n > info.Size() && f.disk.shouldInject(faults.DiskFull):
+	case off+n > info.Size() && f.disk.shouldFail(faults.DiskFull, f.disk.growingFile(f.id, p)):
 		return 0, f.pathError("write", syscall.ENOSPC)
-	case n > 0 && f.disk.shouldInject(faults.DiskWriteShort):
+	case n > 0 && f.disk.shouldFail(faults.DiskWriteShort, f.disk.existingFile(f.id, p)):
 		kept := f.disk.faults[faults.DiskWriteShort].draw.Below(n)
 		done, err := f.put(p[:kept], off)
 		return done, errors.Join(err, f.pathError("write", syscall.EIO))
@@ -107,7 +107,7 @@ func (f *File) Sync() error {
 	d := f.disk
 	began := d.begin()
 	dirty := d.m.dirty(f.id)
-	done := &synced{File: f.id, Upto: d.m.Seq, Drop: dirty && d.shouldInject(faults.FsyncError)}
+	done := &synced{File: f.id, Upto: d.m.Seq, Drop: dirty && d.shouldFail(faults.FsyncError, d.existingFile(f.id, nil))}
 	if dirty && !done.Drop && d.options.Lying {
 		d.mu.Unlock()
 		return nil

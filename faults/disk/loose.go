@@ -89,6 +89,7 @@ func (l *Loose) Open(f *os.File) (*File, *os.File, error) {
 	} else if err := f.Close(); err != nil {
 		return nil, nil, err
 	}
+	l.follow(number, f.Name())
 	real := l.files[number]
 	real.users++
 	return &File{disk: &l.Disk, id: number, name: f.Name(), file: real.File}, real.File, nil
@@ -129,6 +130,7 @@ func (l *Loose) sweep() {
 		}
 		f.File.Close()
 		delete(l.files, number)
+		delete(l.contents, number)
 		l.m.apply(&record{Enter: []entry{{strconv.FormatUint(number, 10), 0}}})
 		l.m.apply(&record{Entered: l.m.Seq})
 	}
@@ -136,10 +138,22 @@ func (l *Loose) sweep() {
 
 // Change runs the callback, an operation on file names or sizes, under the active faults.
 // Pass true if the operation needs disk space; it then fails on a full disk.
-func (l *Loose) Change(room bool, do func() error) error {
+func (l *Loose) Change(room bool, do func() error) error { return l.change(room, noFile, do) }
+
+// Create is Change for the creation of a file. The path has the form of the names of the files given to Open.
+func (l *Loose) Create(path string, do func() error) error {
+	return l.change(true, l.newFile(path), do)
+}
+
+// Allocate is Change for an operation that reserves space for a file.
+func (l *Loose) Allocate(f *File, do func() error) error {
+	return l.change(true, l.growingFile(f.id, nil), do)
+}
+
+func (l *Loose) change(room bool, target subject, do func() error) error {
 	began := l.begin()
 	defer l.end(began, createTime)
-	if room && l.shouldInject(faults.DiskFull) {
+	if room && l.shouldFail(faults.DiskFull, target) {
 		return syscall.ENOSPC
 	}
 	err := do()
@@ -147,7 +161,7 @@ func (l *Loose) Change(room bool, do func() error) error {
 	return err
 }
 
-// Full reports whether a disk-full fault is active. If so, it records that the fault took
+// Full reports whether a disk-full fault on all files is active. If so, it records that the fault took
 // effect.
 func (l *Loose) Full() bool {
 	l.lock()
@@ -269,4 +283,5 @@ func (l *Loose) Detach() {
 		f.File.Close()
 	}
 	clear(l.files)
+	clear(l.contents)
 }

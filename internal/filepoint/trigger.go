@@ -18,7 +18,7 @@ const MessageFiles = "{messages}"
 // Trigger selects the file operations that a fault waits for. It is written as "rename *.manifest".
 type Trigger struct {
 	Op      Op
-	Pattern string // for the end of a path; "." is the data directory
+	Pattern string // for the end of a path; "." is the data directory; or MessageFiles
 }
 
 // IsTrigger reports whether a text is meant as a Trigger, and not as the name of a place in a broker's code.
@@ -58,9 +58,20 @@ func (t Trigger) String() string { return CallName(t.Op, t.Pattern) }
 // CallName names an operation on a path that is relative to the data directory.
 func CallName(op Op, path string) string { return string(op) + " " + path }
 
-// Selects reports whether a CallName has the trigger's operation, and a path whose last elements match its pattern.
+// messagesMark ends a MessageCallName.
+const messagesMark = " (a file for messages)"
+
+// MessageCallName is CallName for a file that MessageFiles stands for.
+func MessageCallName(op Op, path string) string { return CallName(op, path) + messagesMark }
+
+// Selects reports whether a CallName or a MessageCallName has the trigger's operation, and a path whose
+// last elements match its pattern.
 func (t Trigger) Selects(call string) bool {
+	call, onMessages := strings.CutSuffix(call, messagesMark)
 	op, path, _ := strings.Cut(call, " ")
+	if t.Pattern == MessageFiles {
+		return Op(op) == t.Op && onMessages
+	}
 	return Op(op) == t.Op && Matches("*/"+t.Pattern, "/"+path)
 }
 

@@ -20,6 +20,11 @@ func TestTriggerSelectsTheEndOfAPath(t *testing.T) {
 		{"sync-dir .", "sync-dir .", true},
 		{"sync-dir .", "sync-dir dir", false},
 		{"sync *", "sync-dir dir", false},
+		{"write {messages}", MessageCallName(Write, "a/1.log"), true},
+		{"write {messages}", MessageCallName(Sync, "a/1.log"), false},
+		{"write {messages}", "write a/1.log", false},
+		{"write {messages}", "write {messages}", false},
+		{"write *.log", MessageCallName(Write, "a/1.log"), true},
 	} {
 		trigger, err := ParseTrigger(c.trigger)
 		if err != nil {
@@ -45,6 +50,9 @@ func FuzzParseTrigger(f *testing.F) {
 		}
 		if !fs.ValidPath(trigger.Pattern) {
 			t.Fatalf("%q is no path in the data directory", trigger.Pattern)
+		}
+		if trigger.Pattern == MessageFiles {
+			return
 		}
 		// The pattern is also a path, whose normalised form a user may paste.
 		pasted, _ := ParseTrigger(CallName(trigger.Op, Normalise(trigger.Pattern)))

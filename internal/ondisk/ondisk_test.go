@@ -3,6 +3,7 @@ package ondisk
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -10,14 +11,17 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"pestle/internal/ondisk/marks"
 )
 
 func TestOnlyMessagesCountAsMessages(t *testing.T) {
 	const message = "PSTL\x01\x0cproducer-1-7"
 	encrypted := make([]byte, 200)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(encrypted) // it never fails
+	encode := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
 	var payload []byte
-	for i := range 2 * window {
+	for i := range 2 * marks.Window {
 		payload = append(payload, ' '+byte(i*7%95))
 	}
 	for _, c := range []struct {
@@ -30,6 +34,10 @@ func TestOnlyMessagesCountAsMessages(t *testing.T) {
 		{"a message", "header" + message, Messages},
 		{"a message across two chunks", strings.Repeat("\x00", chunk-2) + message + strings.Repeat("\x00", chunk), Messages},
 		{"base64", `{"body": "` + base64.StdEncoding.EncodeToString([]byte(message)), Messages},
+		{"base64 of a message after a header", "body" + encode("try-1\n"+message+"x"), Messages},
+		{"base64 in base64", encode("try-12\n" + encode(message)), Messages},
+		{"a file format's magic", "PSTLJRNL\x01\x00", OtherFiles},
+		{"a message after that magic", "PSTLJRNL" + message, Messages},
 		{"hex", hex.EncodeToString([]byte(message)), Messages},
 		{"a payload without its mark", "\x00\x01key" + string(payload), Messages},
 		{"a log with a token", "INFO token " + base64.StdEncoding.EncodeToString(encrypted) + "\n", OtherFiles},
@@ -69,4 +77,30 @@ func TestGapsNameTheBrokersWithoutMessages(t *testing.T) {
 	losses.Add("a", Messages)
 	losses.Add("a", Nothing)
 	check("")
+}
+
+func TestAScanFollowsAFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	var scan Scan
+	if got := scan.Update(path); got != Nothing {
+		t.Errorf("a missing file: got %d", got)
+	}
+	for i, step := range []struct {
+		name, content string
+		want          Content
+	}{
+		{"an empty file", "", Nothing},
+		{"allocated space", strings.Repeat("\x00", 8), Nothing},
+		{"a header in that space", "head\x00\x00PS", OtherFiles},
+		{"a mark that is completed", "head\x00\x00PSTL\x01", Messages},
+		{"a truncation", "", Messages},
+	} {
+		changed := time.Unix(int64(i), 0)
+		if err := errors.Join(os.WriteFile(path, []byte(step.content), 0o600), os.Chtimes(path, changed, changed)); err != nil {
+			t.Fatal(err)
+		}
+		if got := scan.Update(path); got != step.want {
+			t.Errorf("%s: got %d, want %d", step.name, got, step.want)
+		}
+	}
 }

@@ -288,7 +288,7 @@ func (l *runner) handleActuation(a Actuation) {
 		l.check(a.Err)
 	case a.Edge == Looked:
 		for _, on := range a.On {
-			l.enqueue(run.Event{Kind: run.Touched, Ref: a.Ref, Process: on.Process, Peer: on.Peer, At: l.history.open[a.Ref]})
+			l.enqueue(run.Event{Kind: run.Touched, Ref: a.Ref, Process: on.Process, Peer: on.Peer, MetMessages: a.MetMessages, At: l.history.open[a.Ref]})
 		}
 		l.history.settle(a.Ref, a.At)
 	case a.Edge == Imposed:

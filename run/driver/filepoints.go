@@ -68,7 +68,7 @@ func (l *runner) traceNextStart(broker string, traced bool) {
 // answerCall runs outside the main loop, and involves it only in a call that a fault waits for.
 func (l *runner) answerCall(c fileops.Call) fileops.Answer {
 	if !l.files.gate.Awaits(c) {
-		return l.files.gate.Answer(c)
+		return l.continueFailure(c)
 	}
 	held := &heldCall{Call: c, answer: fileops.Proceed, released: make(chan struct{})}
 	l.post(func() { l.files.arrived = append(l.files.arrived, held) })
@@ -78,9 +78,28 @@ func (l *runner) answerCall(c fileops.Call) fileops.Answer {
 		return fileops.Proceed
 	}
 	if held.answer == fileops.Proceed {
-		return l.files.gate.Answer(c)
+		return l.continueFailure(c)
 	}
 	return held.answer
+}
+
+// continueFailure answers a call at which no fault starts. It runs outside the main loop.
+func (l *runner) continueFailure(c fileops.Call) fileops.Answer {
+	answer := l.files.gate.Answer(c)
+	if answer != fileops.Proceed && c.OnMessages() {
+		l.post(func() {
+			for _, f := range l.activeFaults {
+				if f.FailsCall() && f.Target == c.Broker {
+					l.reportFailedCall(f, c)
+				}
+			}
+		})
+	}
+	return answer
+}
+
+func (l *runner) reportFailedCall(f faults.Fault, c fileops.Call) {
+	l.handleActuation(Actuation{Ref: f.Ref, On: []Link{{Process: f.Target}}, MetMessages: c.OnMessages(), At: math.MaxInt64})
 }
 
 // handleCalls passes the new calls to the state machine, and lets go of those whose faults are in force.
@@ -93,7 +112,7 @@ func (l *runner) handleCalls() {
 		p.current = c
 		p.held = append(p.held, c)
 		if !c.Abandoned() { // or else a fault would hit the broker's next start
-			l.enqueue(run.Event{Kind: run.Calling, Process: c.Broker, Text: filepoint.CallName(c.Op, c.Path)})
+			l.enqueue(run.Event{Kind: run.Calling, Process: c.Broker, Text: c.Name()})
 			l.stepMachine()
 		}
 	}
@@ -132,7 +151,7 @@ func (l *runner) failCall(f faults.Fault) {
 	}
 	c := l.files.current
 	c.answer = l.files.gate.Fail(c.Call, fault)
-	l.handleActuation(Actuation{Ref: f.Ref, On: []Link{{Process: f.Target}}, At: math.MaxInt64})
+	l.reportFailedCall(f, c.Call)
 	l.handleActuation(Actuation{Ref: f.Ref, Edge: Imposed, Evidence: c.answer.Evidence()})
 }
 

@@ -81,7 +81,7 @@ func (d *Dispatcher) sample(by Injector, f faults.Fault) {
 	defer cancel()
 	at := stream.Now()
 	if effect, err := by.Sample(ctx, f); err == nil {
-		d.Report(driver.Actuation{Ref: f.Ref, On: effect.On, At: at})
+		d.Report(driver.Actuation{Ref: f.Ref, On: effect.On, MetMessages: effect.MetMessages, At: at})
 	}
 }
 
@@ -110,7 +110,7 @@ func (d *Dispatcher) call(f faults.Fault, edge driver.Edge, method func(context.
 		err = fmt.Errorf("fault %d (%s of %s): %w", f.Ref, f.Kind, f.Target, err)
 	}
 	if len(effect.On) > 0 {
-		d.Report(driver.Actuation{Ref: f.Ref, On: effect.On, At: at})
+		d.Report(driver.Actuation{Ref: f.Ref, On: effect.On, MetMessages: effect.MetMessages, At: at})
 	}
 	return driver.Actuation{Ref: f.Ref, Edge: edge, Evidence: effect.Evidence, Err: err}
 }

@@ -243,7 +243,7 @@ func (v *Volume) Inject(ctx context.Context, f faults.Fault, seed uint64) (Effec
 func (v *Volume) Sample(_ context.Context, f faults.Fault) (e Effect, _ error) {
 	for _, now := range v.disk.Faults() {
 		if now.Ref == f.Ref {
-			e = Effect{On: OnTarget(f, now.Bites > 0), Evidence: fmt.Sprintf("disk: hits=%d", now.Bites)}
+			e = Effect{On: OnTarget(f, now.Bites > 0), MetMessages: now.MetMessages, Evidence: fmt.Sprintf("disk: hits=%d", now.Bites)}
 		}
 	}
 	return e, nil

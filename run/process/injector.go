@@ -35,7 +35,7 @@ func (h *Host) clocksOf(ctx context.Context, process string) (*vdso.Clocks, int,
 func (h *Host) reportDiskEffects(broker string) {
 	for _, f := range h.volumes[broker].ActiveFaults() {
 		if f.Bites > 0 {
-			h.dispatcher.Report(driver.Actuation{Ref: f.Ref, On: []driver.Link{{Process: broker}}, At: stream.Now()})
+			h.dispatcher.Report(driver.Actuation{Ref: f.Ref, On: []driver.Link{{Process: broker}}, MetMessages: f.MetMessages, At: stream.Now()})
 		}
 	}
 }

@@ -204,7 +204,7 @@ func (d *Disk) Create(name uint64, size int64) Outcome {
 	if size < 0 || size > maxFile {
 		return d.fail(took, "create journal file %d of %d bytes: the size must be 0 to %d", name, size, maxFile)
 	}
-	if d.faultHits(Full) {
+	if d.callFails(Full, nil, nil) {
 		return d.fail(took, "create journal file %d of %d bytes: no space left on device", name, size)
 	}
 	d.lastID++
@@ -289,9 +289,9 @@ func (d *Disk) Write(name uint64, off int64, p []byte) Outcome {
 		return d.fail(took, "write %d bytes at offset %d of journal file %d: file does not exist", n, off, name)
 	case off < 0 || off > maxFile-n:
 		return d.fail(took, "write %d bytes at offset %d of journal file %d: the range must be within 0 to %d", n, off, name, maxFile)
-	case off+n > f.size && d.faultHits(Full):
+	case off+n > f.size && d.callFails(Full, f, p):
 		return d.fail(took, "write %d bytes at offset %d of journal file %d of %d bytes: no space left on device", n, off, name, f.size)
-	case n > 0 && d.faultHits(ShortWrite):
+	case n > 0 && d.callFails(ShortWrite, f, p):
 		kept := d.faultRand.Below(n)
 		d.put(f, off, p[:kept])
 		return d.fail(took, "write %d bytes at offset %d of journal file %d: only %d were written: input/output error", n, off, name, kept)
@@ -315,7 +315,7 @@ func (d *Disk) Sync(name uint64) Outcome {
 	}
 	d.inProgress.file = f
 	dirty := d.dirty(f)
-	if dirty && d.faultHits(SyncError) {
+	if dirty && d.callFails(SyncError, f, nil) {
 		d.inProgress.drop = true
 		return d.fail(took, "sync journal file %d: input/output error", name)
 	}

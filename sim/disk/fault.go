@@ -59,6 +59,10 @@ type Fault struct {
 
 	// Felt, if not nil, is called when the fault first takes effect.
 	Felt func()
+
+	// These fields are for Full, ShortWrite and SyncError.
+	OnlyMessages bool   // only the calls on files that hold the workload's messages are eligible
+	MetMessages  func() // if not nil, it is called in place of Felt when the first such call fails
 }
 
 // fault is the current state of one kind of fault.
@@ -122,10 +126,18 @@ func (f *fault) recordHit() {
 // it records that the fault took effect.
 func (d *Disk) faultHits(kind Kind) bool {
 	f := &d.faults[kind]
-	if !f.on || f.Permille != 0 && !d.faultRand.Permille(f.Permille) {
+	if !f.on || !d.drawsHit(f) {
 		return false
 	}
 	f.recordHit()
+	return true
+}
+
+// drawsHit reports whether an active fault affects an eligible operation. If so, it uses up one of Times.
+func (d *Disk) drawsHit(f *fault) bool {
+	if f.Permille != 0 && !d.faultRand.Permille(f.Permille) {
+		return false
+	}
 	if f.Times > 0 {
 		f.Times--
 		f.on = f.Times > 0

@@ -1,6 +1,11 @@
 package disk
 
-import "testing"
+import (
+	"slices"
+	"testing"
+
+	"pestle/history/random"
+)
 
 func TestFaults(t *testing.T) {
 	tests := []struct{ name, transcript string }{
@@ -17,6 +22,20 @@ func TestFaults(t *testing.T) {
 			heal disk-full
 			create 2 8
 			bites disk-full => 2`},
+		{"aimed: only a file with a message, or a fresh one beside it", `
+			create 1 16
+			write 1 0 head
+			inject disk-full aimed
+			create 2 16
+			inject disk-write-short aimed times=1
+			inject fsync-error aimed times=1
+			write 1 4 term
+			sync 1
+			bites disk-write-short => 0
+			heal disk-write-short
+			write 1 8 PSTL
+			sync 1 => sync journal file 1: input/output error
+			create 3 16 => create journal file 3 of 16 bytes: no space left on device`},
 		{"read error: the bytes are there", `
 			create 1 8
 			write 1 0 x
@@ -333,5 +352,20 @@ func TestChance(t *testing.T) {
 		if failed < 400 || failed > 600 || d.Bites(ReadError) != int64(failed) {
 			t.Errorf("seed %d: %d of 2000 reads failed, %d are counted", seed, failed, d.Bites(ReadError))
 		}
+	}
+}
+
+func TestAFaultTellsWhenItFirstMeetsMessages(t *testing.T) {
+	d := New(random.New(1, "test"), Options{})
+	d.Create(1, 0)
+	d.Complete()
+	var told []string
+	d.Inject(Fault{Kind: Full, Felt: func() { told = append(told, "felt") }, MetMessages: func() { told = append(told, "messages") }})
+	for _, data := range []string{"head", "head", "PSTL", "PSTL"} {
+		d.Write(1, 0, []byte(data))
+		d.Complete()
+	}
+	if want := []string{"felt", "messages"}; !slices.Equal(told, want) {
+		t.Errorf("got %v, want %v", told, want)
 	}
 }

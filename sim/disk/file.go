@@ -14,6 +14,8 @@ type file struct {
 	dropped []extent // sectors whose unsynced data a failed sync dropped: still readable, but never written back
 
 	damage []damaged // sectors that a fault has corrupted, in ascending order
+
+	heldMessages bool // the result of holdsMessages, once it is true
 }
 
 // extent is a range of consecutive sectors.

@@ -93,7 +93,7 @@ func (d *Disk) Unlink(name uint64) bool {
 func (d *Disk) Extend(n Inode, size int64) (latency int64, err error) {
 	d.EndWrite()
 	latency = d.draw(d.options.Create)
-	if size > maxFile || d.faultHits(Full) {
+	if size > maxFile || d.callFails(Full, n.f, nil) {
 		return latency, ErrNoSpace
 	}
 	n.f.size = max(n.f.size, size)
@@ -109,9 +109,9 @@ func (d *Disk) WriteAt(n Inode, off int64, p []byte) (stored int, latency int64,
 	latency = d.draw(d.options.Write)
 	size := int64(len(p))
 	switch {
-	case off < 0 || off > maxFile-size || off+size > n.f.size && d.faultHits(Full):
+	case off < 0 || off > maxFile-size || off+size > n.f.size && d.callFails(Full, n.f, p):
 		return 0, latency, ErrNoSpace
-	case size > 0 && d.faultHits(ShortWrite):
+	case size > 0 && d.callFails(ShortWrite, n.f, p):
 		p, err = p[:d.faultRand.Below(size)], ErrIO
 	}
 	d.begin(writing, 0)
@@ -142,7 +142,7 @@ func (d *Disk) BeginSync(n Inode) Flush {
 	if n.f != nil {
 		span, dirty = d.options.Sync, d.dirty(n.f)
 	}
-	s := Flush{Latency: d.draw(span), file: n.f, fails: dirty && d.faultHits(SyncError)}
+	s := Flush{Latency: d.draw(span), file: n.f, fails: dirty && d.callFails(SyncError, n.f, nil)}
 	if !s.fails && (dirty && d.faultHits(Lying) || d.Lies()) {
 		s.Latency, s.ignored = 0, true
 	}

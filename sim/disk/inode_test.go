@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"testing"
@@ -49,4 +50,34 @@ func TestSystemCallsAreDurableOnlyAfterTheirSync(t *testing.T) {
 			t.Errorf("%s: a power loss leaves the file %v, want %v", c.name, got, c.want)
 		}
 	}
+}
+
+func TestAimedFaultsFailOnlySystemCallsOnMessages(t *testing.T) {
+	d := instant(1)
+	journal, fresh := d.Link(1), d.Link(2|Unfinished)
+	write := func(n Inode, data string) error {
+		_, _, err := d.WriteAt(n, 0, []byte(data))
+		return err
+	}
+	extend := func(n Inode) error {
+		_, err := d.Extend(n, 100)
+		return err
+	}
+	expect := func(name string, got, want error) {
+		t.Helper()
+		if !errors.Is(got, want) {
+			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
+	}
+	d.Inject(Fault{Kind: ShortWrite, OnlyMessages: true, Times: 1})
+	d.Inject(Fault{Kind: SyncError, OnlyMessages: true})
+	expect("a header", write(journal, "head"), nil)
+	expect("the first message", write(journal, "PSTL"), ErrIO)
+	expect("its second try", write(journal, "PSTL"), nil)
+	expect("zeros for the next segment", write(fresh, "\x00"), nil)
+	expect("their sync", d.EndSync(d.BeginSync(fresh)), nil)
+	expect("a sync of the directory", d.EndSync(d.BeginSync(Inode{})), nil)
+	expect("a sync of the message", d.EndSync(d.BeginSync(journal)), ErrIO)
+	d.Inject(Fault{Kind: Full, OnlyMessages: true})
+	expect("room for the next segment", extend(fresh), ErrNoSpace)
 }

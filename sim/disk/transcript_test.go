@@ -140,6 +140,8 @@ func faultOf(t *testing.T, args []string) Fault {
 			f.Permille = number(t, value)
 		case "times":
 			f.Times = number(t, value)
+		case "aimed":
+			f.OnlyMessages = true
 		case "factor":
 			f.Factor = number(t, value)
 		default:

@@ -231,3 +231,28 @@ func TestEachFault(t *testing.T) {
 		must(t, errors.Join(err, f.Sync(), f.Truncate(int64(len(before)))))
 	}
 }
+
+func TestAnAimedFullDiskFailsOnlyTheFilesOfMessages(t *testing.T) {
+	m, _, dir := over(t)
+	write := func(name, data string) error { return os.WriteFile(filepath.Join(dir, name), []byte(data), 0o600) }
+	must(t, write("segment-1.new", "PSTL\x01"))
+	must(t, os.Rename(filepath.Join(dir, "segment-1.new"), filepath.Join(dir, "segment-1")))
+	must(t, m.Impose(faults.Fault{Ref: 1, Kind: faults.DiskFull, Files: faults.MessageFiles}, 1))
+	segment, err := os.OpenFile(filepath.Join(dir, "segment-1"), os.O_RDWR, 0)
+	must(t, err)
+	defer segment.Close()
+	for _, c := range []struct {
+		name      string
+		got, want error
+	}{
+		{"a new log", write("server.log", "stored producer-1-7"), nil},
+		{"a directory", os.Mkdir(filepath.Join(dir, "d"), 0o755), nil},
+		{"the next segment", write("segment-2.new", ""), syscall.ENOSPC},
+		{"room in a segment", unix.Fallocate(int(segment.Fd()), 0, 0, 8192), syscall.ENOSPC},
+		{"a message in another file", write("snapshot", "PSTL\x01"), syscall.ENOSPC},
+	} {
+		if !errors.Is(c.got, c.want) {
+			t.Errorf("%s: got %v, want %v", c.name, c.got, c.want)
+		}
+	}
+}

@@ -40,12 +40,15 @@ func errno(err error) syscall.Errno {
 // change runs an operation on file names or sizes under the active faults. Pass true if the
 // operation needs disk space.
 func (n *node) change(room bool, do func() syscall.Errno) syscall.Errno {
-	return errno(n.m.disk.Change(room, func() error {
-		if number := do(); number != 0 {
-			return number
-		}
-		return nil
-	}))
+	return errno(n.m.disk.Change(room, func() error { return asError(do()) }))
+}
+
+// asError is the inverse of errno.
+func asError(number syscall.Errno) error {
+	if number != 0 {
+		return number
+	}
+	return nil
 }
 
 // changeName is like change, for an operation that a power loss may undo; see nameLog.record.
@@ -118,10 +121,12 @@ func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn,
 }
 
 func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out *fuse.EntryOut) (child *fs.Inode, f fs.FileHandle, _ uint32, e syscall.Errno) {
-	e = n.changeName(true, "", n.child(name), func() (e syscall.Errno) {
+	create := func() (e syscall.Errno) {
 		child, f, _, e = n.LoopbackNode.Create(ctx, name, flags, mode, out)
 		return e
-	})
+	}
+	path := n.child(name)
+	e = errno(n.m.disk.Create(path, func() error { return asError(n.m.names.Load().record("", path, create)) }))
 	if e == 0 {
 		e = f.(fs.FileReleaser).Release(ctx) // close the loopback handle; the file is reopened through the disk below
 	}
@@ -269,12 +274,7 @@ func (f *file) Allocate(ctx context.Context, off, size uint64, mode uint32) sysc
 	if mode&^keepSize != 0 {
 		return syscall.EOPNOTSUPP
 	}
-	e := errno(f.m.disk.Change(true, func() error {
-		if e := f.real.Allocate(ctx, off, size, mode); e != 0 {
-			return e
-		}
-		return nil
-	}))
+	e := errno(f.m.disk.Allocate(f.File, func() error { return asError(f.real.Allocate(ctx, off, size, mode)) }))
 	if was, err := f.Size(); e == 0 && err == nil {
 		f.m.disk.Resized(f.Number(), was)
 	}

@@ -30,7 +30,7 @@ func (g *Gate) Await(points []string) {
 func (g *Gate) Awaits(c Call) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	name := filepoint.CallName(c.Op, c.Path)
+	name := c.Name()
 	return slices.ContainsFunc(g.triggers, func(t filepoint.Trigger) bool { return t.Selects(name) })
 }
 

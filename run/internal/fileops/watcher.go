@@ -35,6 +35,17 @@ type Call struct {
 	event tracer.Event
 }
 
+// OnMessages reports whether the file holds the workload's messages, has held them, or is about to.
+func (c Call) OnMessages() bool { return c.event.OnMessages }
+
+// Name returns the text by which a filepoint.Trigger selects the call.
+func (c Call) Name() string {
+	if c.OnMessages() {
+		return filepoint.MessageCallName(c.Op, c.Path)
+	}
+	return filepoint.CallName(c.Op, c.Path)
+}
+
 // Answer says what becomes of a Call.
 type Answer struct {
 	verb  tracer.Verb

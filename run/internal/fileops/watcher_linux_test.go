@@ -2,6 +2,7 @@ package fileops
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -104,6 +105,30 @@ func TestFailures(t *testing.T) {
 		}
 		if got := b.files(); got != c.files {
 			t.Errorf("%s in %q: the files are %q, want %q", c.fault, c.script, got, c.files)
+		}
+	}
+}
+
+func TestCallsOnFilesThatHoldMessages(t *testing.T) {
+	for script, want := range map[string]string{
+		"create pid; write 17; fsync; append old; write producer-1-7": "",
+		"replace log-1; write x; fsync":                               "truncate log-1; write log-1; sync log-1",
+		"unlink log-1; create log-1; write x":                         "remove log-1; create log-1; write log-1",
+		"create new; write head; writev x,PSTL; fsync; rename new a":  "write new; sync new; rename a",
+		"create new; copy log-1":                                      "open log-1; read log-1; write new",
+		"open log-1; create log-2; fallocate; write x; create l":      "open log-1; create log-2; allocate log-2",
+	} {
+		b := newBroker(t)
+		must(0, os.WriteFile(filepath.Join(b.data, "log-1"), []byte("PSTL\x01"), 0o644))
+		var calls []string
+		b.run(t, script, func(c Call) Answer {
+			if c.OnMessages() {
+				calls = append(calls, filepoint.CallName(c.Op, c.Path))
+			}
+			return Proceed
+		})
+		if got := strings.Join(calls, "; "); got != want {
+			t.Errorf("%s\n got %s\nwant %s", script, got, want)
 		}
 	}
 }

@@ -32,14 +32,15 @@ type aim struct {
 	broker *broker
 	log    *recorder
 
-	mu       sync.Mutex
-	step     filepoint.Step          // the zero Step between two lives
-	counts   map[filepoint.Point]int // the operations of each step so far; the keys have no Count
-	left     int                     // the number of matching operations until the point; 0 before its step
-	failure  *fileops.Failure        // nil until the point
-	unsynced fileops.Unsynced
-	reach    *reach
-	latest   time.Time // of the latest operation
+	mu        sync.Mutex
+	step      filepoint.Step          // the zero Step between two lives
+	counts    map[filepoint.Point]int // the operations of each step so far; the keys have no Count
+	left      int                     // the number of matching operations until the point; 0 before its step
+	failure   *fileops.Failure        // nil until the point
+	offTarget int                     // the number of the trial's fault while it has met no file that holds messages, or else 0
+	unsynced  fileops.Unsynced
+	reach     *reach
+	latest    time.Time // of the latest operation
 }
 
 func newAim(wanted filepoint.Trial, data string, b *broker, log *recorder) *aim {
@@ -95,6 +96,11 @@ func (a *aim) decide(c fileops.Call) fileops.Answer {
 	if a.failure != nil {
 		answer = a.failure.Answer(c)
 	}
+	fails := answer != fileops.Proceed && answer != fileops.Hold
+	if a.offTarget != 0 && fails && c.OnMessages() {
+		a.log.note(history.NoteMetMessages, history.Event{Target: c.Broker, Ref: a.offTarget})
+		a.offTarget = 0
+	}
 	if answer == fileops.Hold {
 		time.Sleep(answerTime)
 		a.broker.sendKill()
@@ -133,8 +139,12 @@ func (a *aim) fire(c fileops.Call, met filepoint.Trial) {
 	a.broker.impaired.Store(true)
 	a.log.note(filepoint.NoteFault, history.Event{Target: c.Broker, Text: met.String()})
 	a.broker.losesPower.Store(met.Fault == filepoint.PowerLoss)
-	if !met.Fault.Kills() { // a kill is recorded at the broker's exit
-		a.log.beginFault(faults.Kind(met.Fault.Kind()), c.Broker, met.Describe())
+	switch kind := faults.Kind(met.Fault.Kind()); {
+	case met.Fault.Kills(): // a kill is recorded at the broker's exit
+	case kind == faults.FileError || c.OnMessages():
+		a.log.beginFault(kind, c.Broker, met.Describe())
+	default:
+		a.offTarget = a.log.beginVariant(kind, history.OnOtherFiles, c.Broker, met.Describe())
 	}
 	if met.Fault.FailsSync() {
 		a.unsynced.SyncFailed(c)

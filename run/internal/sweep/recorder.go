@@ -80,14 +80,15 @@ func (r *recorder) beginFault(kind faults.Kind, broker, evidence string) {
 	r.beginVariant(kind, "", broker, evidence)
 }
 
-// beginVariant is beginFault with a text for the history's event.
-func (r *recorder) beginVariant(kind faults.Kind, variant, broker, evidence string) {
+// beginVariant is beginFault with a text for the history's event. It returns the fault's number.
+func (r *recorder) beginVariant(kind faults.Kind, variant, broker, evidence string) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	ref := len(r.entries) + 1
 	r.writeLocked(scenarios.Harness, history.Event{Ev: history.Fault, What: string(kind), Target: broker, Edge: history.EdgeEffective, Ref: ref, Text: variant})
 	at := r.latest - r.origin
 	r.entries = append(r.entries, faults.Entry{Ref: ref, Kind: kind, Target: broker, Asked: at, Effective: at, Ended: faults.Never, Note: evidence})
+	return ref
 }
 
 func (r *recorder) endFaults() {

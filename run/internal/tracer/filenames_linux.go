@@ -24,10 +24,11 @@ const (
 type dataDirectory struct {
 	spellings []string          // as the broker was given it, and without symbolic links
 	relinked  map[uint64]string // the paths that findLink has found, by inode
+	messages  *messageFiles
 }
 
 func newDataDirectory(dir string) *dataDirectory {
-	d := &dataDirectory{spellings: []string{filepath.Clean(dir)}, relinked: map[uint64]string{}}
+	d := &dataDirectory{spellings: []string{filepath.Clean(dir)}, relinked: map[uint64]string{}, messages: newMessageFiles(dir)}
 	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
 		d.spellings = append(d.spellings, resolved)
 	}

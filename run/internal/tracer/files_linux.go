@@ -76,6 +76,7 @@ func (s *service) askAboutFile(th *thread, e Event) {
 	e.PID = th.process.pid
 	e.TID = th.tid
 	e.Waiting = true
+	e.OnMessages = s.data.messages.observe(e)
 	th.waiting = s.send(e)
 }
 
@@ -141,12 +142,14 @@ func writesFile(buffers layout, shorten shortener, offset, flags int) handler {
 			return
 		}
 		e.FileOp = filepoint.Write
-		for _, part := range buffers(th.tid, args) {
+		parts := buffers(th.tid, args)
+		for _, part := range parts {
 			e.Size += part.Len
 		}
-		if e.Size == 0 {
+		if e.Size <= 0 {
 			return
 		}
+		e.OnMessages = s.data.messages.writesFirstMessage(th.tid, e, parts)
 		if offset != absent && args[offset] != math.MaxUint64 {
 			e.Paged = true
 			e.Offset = int64(args[offset])
@@ -173,6 +176,7 @@ func copiesFile(source, destination, offset, size int) handler {
 			write.Offset = int64(peekWord(th.tid, args[offset]))
 		}
 		writes := write.Target != "" && write.Size > 0
+		write.OnMessages = writes && s.data.messages.holds(read)
 		if read.Target == "" {
 			if writes {
 				s.askAboutFile(th, write)
@@ -213,9 +217,11 @@ func namesFile(op filepoint.Op, directory, name int) handler {
 func renamesFile(oldDirectory, oldName, directory, name int) handler {
 	return func(s *service, th *thread, args arguments) {
 		inside := s.data.relative(pathArgument(th.tid, args, directory, name))
-		exists, _ := inspectPath(pathArgument(th.tid, args, oldDirectory, oldName))
+		source := pathArgument(th.tid, args, oldDirectory, oldName)
+		exists, _ := inspectPath(source)
 		if inside != "" && exists {
-			s.askAboutFile(th, Event{FileOp: filepoint.Rename, Target: inside})
+			movesMessages := s.data.messages.holds(Event{Target: s.data.relative(source)})
+			s.askAboutFile(th, Event{FileOp: filepoint.Rename, Target: inside, OnMessages: movesMessages})
 		}
 	}
 }

@@ -77,6 +77,7 @@ type Event struct {
 	Appends, Syncs bool // the write's own flags ask for that
 	OnlyWritesBack bool // the sync makes nothing durable
 	IsHint         bool // the sync waits for nothing, so the next one reports its failure too
+	OnMessages     bool // the file holds the workload's messages, has held them, or is about to
 }
 
 // Verb says what an Order asks for.
