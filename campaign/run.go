@@ -183,7 +183,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 	if run.VM != nil {
 		run.VM.Origin = extract.Tally.Origin
 	}
-	run.Failovers = failovers(run.World, extract.Tally)
+	run.Failovers, run.Episodes = failovers(run.World, extract.Tally), extract.Tally.Episodes()
 	addEvidence(dir, &run, plan, extract.Tally, verdict) // pestle check prints the warnings
 	completeSubject(&run, verdict)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)

@@ -44,7 +44,7 @@ func OpenSaved(dir string) (Saved, error) {
 	if s.extract, err = extractHistory(dir, plan, verdict); err != nil && untested == "" && !run.Partial && run.HarnessError == "" {
 		return Saved{}, err
 	}
-	run.Failovers, run.Faults = file.Failovers, file.FaultSummary
+	run.Failovers, run.Episodes, run.Faults = file.Failovers, file.Episodes, file.FaultSummary
 	s.Warnings = addEvidence(dir, &run, plan, s.extract.Tally, verdict)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
 	diagnose(dir, &run, plan, verdict)

@@ -115,6 +115,16 @@ type Fault struct {
 	// never dropped for lack of time, because the run stops the plan's clock for it.
 	Group string `json:"group,omitempty"`
 
+	// Episode is the number of the plan's episode that this fault belongs to, from 1, or 0.
+	Episode int `json:"episode,omitempty"`
+	// Await lists the conditions that a step of an episode waits for, one after another.
+	Await []Condition `json:"await,omitempty"`
+	// Until lists the conditions after which a fault of an episode ends. For is then an upper bound.
+	Until []Condition `json:"until,omitempty"`
+	// ForGood says that a killed consumer is not started again. The kill hits the consumer of the
+	// target's channel that holds the most messages.
+	ForGood bool `json:"for_good,omitempty"`
+
 	// Overlap lets the fault start while its target has other faults, if their kinds allow
 	// it (see Stacks).
 	Overlap bool `json:"overlap,omitempty"`

@@ -39,7 +39,7 @@ func (s *Scheduler) Elapse(d int64) {
 	}
 }
 
-// Pending reports whether a fault of a group has yet to start, although its trigger has
+// Pending reports whether a fault of a group or an episode has yet to start, although its trigger has
 // fired or its start time is earlier than the given time.
 func (s *Scheduler) Pending(before int64) bool {
 	for i := range s.items {
@@ -60,5 +60,5 @@ func (s *Scheduler) DropPending(before int64) {
 }
 
 func (it *item) pending(before int64) bool {
-	return it.state == armed && it.fault.Group != "" && (it.fault.Anchor.After != nil || it.due < before)
+	return it.state == armed && it.fault.isSequenced() && (it.fault.Anchor.After != nil || it.due < before)
 }

@@ -22,6 +22,7 @@ const (
 	ReasonChaosNotStarted   Reason = "chaos-not-started"
 	ReasonClusterSize       Reason = "cluster-size"
 	ReasonRefused           Reason = "refused"
+	ReasonNotRecovered      Reason = "not-recovered"
 	ReasonUnknown           Reason = "unknown"
 )
 
@@ -54,6 +55,8 @@ func (r Reason) Sentence() string {
 		return "the cluster already had its smallest or largest size"
 	case ReasonRefused:
 		return "the system refused the operation"
+	case ReasonNotRecovered:
+		return "the brokers had not recovered from earlier faults"
 	case ReasonChaosNotStarted:
 		return "the run ended before the chaos phase began"
 	}

@@ -253,6 +253,9 @@ func (s *Scheduler) Due(now int64) []Fault {
 // begin marks a fault as started, and returns it with its selectors resolved.
 func (s *Scheduler) begin(it *item) Fault {
 	it.state, it.asked, it.roles = underway, s.now, s.cluster
+	if it.fault.Episode != 0 && it.fault.hasSelector() {
+		s.fixRoles(it.fault.Episode)
+	}
 	it.fault, _ = Resolve(it.fault, s.cluster)
 	return it.fault
 }
@@ -455,7 +458,7 @@ func takesAway(f Fault) bool {
 // safely before the next fault-free window. It also reports whether f would then end safely
 // within the chaos phase.
 func (s *Scheduler) earliestStart(t int64, f Fault) (int64, bool) {
-	if f.Group != "" {
+	if f.isSequenced() {
 		return t, true
 	}
 	for _, w := range s.quiet {
@@ -467,7 +470,7 @@ func (s *Scheduler) earliestStart(t int64, f Fault) (int64, bool) {
 }
 
 // LastChance returns the latest time at which a fault can start. ok is false for operations
-// and the faults of a group, which are never dropped for lack of time.
+// and the faults of a group or an episode, which are never dropped for lack of time.
 func (s *Scheduler) LastChance(ref int) (at int64, ok bool) {
 	f := s.items[ref-1].fault
 	at = s.chaos - f.For - Margin
@@ -476,7 +479,7 @@ func (s *Scheduler) LastChance(ref int) (at int64, ok bool) {
 			at = min(at, w.From-f.For-Margin)
 		}
 	}
-	return at, at > 0 && f.Group == "" && !IsOperation(f.Kind)
+	return at, at > 0 && !f.isSequenced() && !IsOperation(f.Kind)
 }
 
 // Needed reports whether a fault is due or has been triggered, and has not started, while no

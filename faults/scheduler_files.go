@@ -22,6 +22,9 @@ type fileWatch struct {
 
 func (s *Scheduler) newFileWatch(f Fault, all []Fault) *fileWatch {
 	w := &fileWatch{period: s.periodOf(f.Group, all), length: f.For}
+	if f.Episode != 0 {
+		w.period = recoveryOf(f.Episode, all, s.chaos)
+	}
 	w.trigger, _ = filepoint.ParseTrigger(f.Anchor.After.Point) // the plan is valid
 	for _, other := range all {
 		if after := other.Anchor.After; after != nil && after.Fault == f.Ref {
@@ -44,7 +47,7 @@ func (s *Scheduler) periodOf(group string, all []Fault) Window {
 		}
 	}
 	for _, f := range timed {
-		if f.Group != group && f.Anchor.At > period.From {
+		if (f.Group != group || f.Episode != 0) && f.Anchor.At > period.From {
 			period.To = min(period.To, f.Anchor.At)
 		}
 	}
@@ -103,7 +106,7 @@ func (s *Scheduler) countFileCall(broker, call string) (came bool) {
 // countsCallsOf reports whether a broker's calls can trigger a fault.
 func (s *Scheduler) countsCallsOf(it *item, broker string) bool {
 	f := it.fault
-	predatesGroup := f.Group != "" && !slices.Contains(it.file.started, broker)
+	predatesGroup := f.isSequenced() && !slices.Contains(it.file.started, broker)
 	if predatesGroup || !f.WatchesFilesOf(broker) {
 		return false
 	}
@@ -149,7 +152,7 @@ func (s *Scheduler) obstacleAtCall(it *item, other func(Fault) Reason) Reason {
 // fitsNow reports whether there is time for a fault at a file point and for those that it triggers. A
 // broker may refuse work after a failed call, so the restart that follows must not be postponed.
 func (s *Scheduler) fitsNow(it *item) bool {
-	if it.fault.Group != "" { // the plan's clock stops for it
+	if it.fault.isSequenced() { // the plan's clock stops for it
 		return true
 	}
 	at, _ := s.earliestStart(s.now, Fault{For: it.file.length})

@@ -32,6 +32,9 @@ func Validate(faults []Fault, quiet []Window, chaos int64) error {
 		if err := spec.check(f); err != nil {
 			return fmt.Errorf("fault %d: %w", f.Ref, err)
 		}
+		if err := f.checkEpisode(); err != nil {
+			return fmt.Errorf("fault %d: %w", f.Ref, err)
+		}
 		if err := f.Anchor.check(f.Ref, faults, chaos); err != nil {
 			return fmt.Errorf("fault %d: %w", f.Ref, err)
 		}

@@ -77,6 +77,7 @@ type view struct {
 	Application   *applicationView // nil without an application of the user's
 	State         *stateView       // nil when the brokers were not asked
 	Logs          *logsView        // nil when the brokers logged no warning or error
+	Episodes      []episodeRow
 	Faults        []fault
 	MoreFaults    int
 	Facts         []fact
@@ -116,7 +117,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		Claims: verdict.Claims, Hazards: verdict.Hazards, Excuses: usedExcuses(verdict.Properties),
 		Groups: newFindings(plan, verdict, run.Diagnosis, events, rows),
 		Faults: rows[:min(len(rows), maxFaultRows)], MoreFaults: max(0, len(rows)-maxFaultRows),
-		Facts: facts(run, plan),
+		Facts: facts(run, plan), Episodes: episodeRows(run.Episodes),
 		Files: files, Application: run.Application.view(verdict),
 		Logs:  newLogsView(logs),
 		State: newStateView(run, verdict),

@@ -50,6 +50,7 @@ type Run struct {
 	Client      *ClientProgram  // the user's client program; nil if the run had none
 	FaultLog    []faults.Entry  // entries of faults.ndjson, in any order; the source of delays and notes
 	Faults      *FaultSummary   // outcome of the planned faults; nil for a history without a plan
+	Episodes    []Episode       // see Tally.Episodes
 	Failovers   []Failover      // see Tally.Failovers
 	Moments     []sim.Moment    // simulator events, in order, for the messages in the failure timeline; may be empty
 	Timeline    []TimelineEvent // steps that led to this run's violation; empty if there was none

@@ -372,7 +372,7 @@ func (s *summary) footer() string {
 	if repeat := s.run.ExactRepeat; repeat != nil {
 		b.WriteString(labelled("repeated", repeat.sentence()))
 	}
-	b.WriteString(s.hazards() + s.omissions() + s.knownBugs())
+	b.WriteString(s.episodes() + s.hazards() + s.omissions() + s.knownBugs())
 	for _, note := range s.Notes {
 		b.WriteString(labelled("note", note))
 	}

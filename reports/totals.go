@@ -27,6 +27,7 @@ type Tally struct {
 	Faults      map[string]int64 // number of faults that took effect, by kind
 	Origin      int64            // time of the first event
 	failovers   failovers
+	episodes    []Episode
 	application *applicationTally // nil without an application of the user's
 	effective   map[int]bool      // plan numbers of the faults that took effect
 
@@ -36,7 +37,7 @@ type Tally struct {
 
 // NewTally returns an empty Tally for a run of the plan.
 func NewTally(plan scenarios.Plan) *Tally {
-	return &Tally{Faults: map[string]int64{}, failovers: newFailovers(plan), effective: map[int]bool{}, sent: ids{}, application: newApplicationTally(plan)}
+	return &Tally{Faults: map[string]int64{}, failovers: newFailovers(plan), episodes: plannedEpisodes(plan), effective: map[int]bool{}, sent: ids{}, application: newApplicationTally(plan)}
 }
 
 // Count returns the Tally of a whole history.
@@ -60,6 +61,7 @@ func (t *Tally) Observe(e *history.Event) {
 		t.Origin, t.any = e.T, true
 	}
 	t.failovers.observe(e)
+	t.observeEpisode(e)
 	if t.application != nil {
 		t.application.observe(e)
 	}

@@ -61,6 +61,7 @@ type VerdictFile struct {
 	Faults       map[string]int64      `json:"faults"`                  // number of faults that took effect, by kind
 	FaultSummary *FaultSummary         `json:"fault_summary,omitempty"` // nil for a history that is checked without its plan
 	Failovers    []Failover            `json:"failovers,omitempty"`     // one entry for each killed leader
+	Episodes     []Episode             `json:"episodes,omitempty"`      // one entry for each episode of the plan
 	Properties   []checker.Property    `json:"properties"`
 	Claims       []checker.Claim       `json:"claims"`
 	Timeline     []TimelineEvent       `json:"timeline,omitempty"`     // the steps that lead to the violation
@@ -114,6 +115,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Faults:       tally.Faults,
 		FaultSummary: run.Faults,
 		Failovers:    run.Failovers,
+		Episodes:     run.Episodes,
 		Properties:   make([]checker.Property, len(verdict.Properties)),
 		Claims:       append([]checker.Claim{}, verdict.Claims...),
 		Timeline:     run.Timeline,

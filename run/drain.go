@@ -134,6 +134,7 @@ func (m *Machine) pollStatus() {
 // handleStatus processes the result of a status poll.
 func (m *Machine) handleStatus(s history.Survey) {
 	m.polling, m.survey = false, &s
+	m.episodes.leader = s.Leader
 	if m.operation != nil {
 		m.operation.polls++
 	}

@@ -22,6 +22,9 @@ type action struct {
 	cuts     int64  // number of restarts interrupted so far
 	affected []link // processes and links on which the fault took effect
 	evidence string // evidence that the fault happened
+	exitedBy End    // how the fault's target process exited
+	repeats  int    // number of times that a blow was injected again, because its target had exited by itself
+	until    wait   // progress through Fault.Until
 
 	metMessages bool // it has failed a write or sync of a file that holds messages
 }
@@ -157,6 +160,7 @@ func (m *Machine) inject(f faults.Fault) {
 	}
 	p.hindered = p.hindered || f.FailsCall()
 	m.actions = append(m.actions, a)
+	m.episodes.injected(a)
 	a.withheld = f.Kind == faults.Stop && m.mayMissStop(p)
 	if !a.withheld {
 		m.impose(a)
@@ -188,8 +192,11 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 			m.end(a.on, Killed)
 		}
 		return false
+	case a.cameTooLate():
+		m.repeatBlow(a)
+		return false
 	case a.spec.Ends:
-		if a.exitedAt == never || !m.reached(a.exitedAt+a.fault.For) && !m.quiet.wants(m.now) {
+		if a.exitedAt == never || !m.restartDue(a) {
 			return false
 		}
 		m.startSuccessor(a)
@@ -231,21 +238,33 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 	return true
 }
 
+// restartDue reports whether it is time to restart the process that a fault has ended.
+func (m *Machine) restartDue(a *action) bool {
+	if m.awaitsOtherVictims(a) {
+		return false
+	}
+	return m.reached(a.exitedAt+a.fault.For) || m.quiet.wants(m.now) || m.endsOnEvidence(a)
+}
+
 // healDue reports whether it is time to heal a fault. A fault that has not taken effect yet
 // is extended, up to a limit.
 func (m *Machine) healDue(a *action) bool {
 	end := a.began + a.fault.For
-	if len(a.affected) == 0 {
+	if len(a.affected) == 0 && a.fault.Episode == 0 {
 		most := min(a.began+maxFaultStretch*a.fault.For, m.chaosBegan+m.scheduler.Room(a.began-m.chaosBegan))
 		end = max(end, most)
 	}
-	return m.quiet.wants(m.now) || m.reached(end)
+	return m.quiet.wants(m.now) || m.reached(end) || m.endsOnEvidence(a)
 }
 
 // startSuccessor restarts the process that a fault ended or, for a Replace fault, starts a
 // new broker in its place.
 func (m *Machine) startSuccessor(a *action) {
 	if a.on.isSpareInstance() {
+		return
+	}
+	if a.fault.ForGood && m.hasFellowConsumer(a.on) {
+		a.on.retired = true
 		return
 	}
 	next := a.on
@@ -284,7 +303,7 @@ func (m *Machine) handleFaultEvent(ev *Event) {
 	case Missed:
 		if ev.Text != "" { // the target is running, and the text says why the fault cannot affect it
 			m.giveUp(a, faults.ReasonNoEffect)
-		} else {
+		} else if !a.mayRepeat() {
 			m.giveUp(a, faults.ReasonTargetAbsent)
 		}
 	}
@@ -328,6 +347,7 @@ func (m *Machine) recordEffect(a *action, ev *Event) {
 		e.Effective = m.now - m.chaosBegan
 	}
 	m.recordFault(a, history.EdgeEffective, at, ev.At)
+	m.episodeFaultTookEffect(a, ev.At)
 }
 
 // recordMetMessages records that a fault which began on other files has met one that holds messages.

@@ -38,7 +38,7 @@ func (m *Machine) watchStart(p *process) bool {
 		return false
 	}
 	if m.scheduler == nil {
-		return slices.ContainsFunc(m.planned, func(f faults.Fault) bool { return f.Group == "" && f.WatchesFilesOf(p.Name) })
+		return slices.ContainsFunc(m.planned, func(f faults.Fault) bool { return f.Group == "" && f.Episode == 0 && f.WatchesFilesOf(p.Name) })
 	}
 	watched := m.scheduler.Starting(m.planTime(m.now), p.Name)
 	return watched || slices.ContainsFunc(m.actions, func(a *action) bool { return a.on == p && a.fault.FailsCall() })
@@ -61,7 +61,7 @@ func (m *Machine) handleCall(broker, call string) {
 // obstacleAtCall returns why the run keeps a fault from starting at once, or "".
 func (m *Machine) obstacleAtCall(f faults.Fault) faults.Reason {
 	switch p := m.process(f.Target); {
-	case m.forbidsFaults():
+	case m.forbidsFaults() && f.Episode == 0: // the wait for an episode's recovery may have opened a quiet window
 		return faults.ReasonNoTimeLeft
 	case !p.running || p.asked || p.retired:
 		return faults.ReasonTargetAbsent

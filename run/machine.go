@@ -79,6 +79,7 @@ type Machine struct {
 	actions    []*action
 	quiet      quiet
 	waits      waits
+	episodes   episodes
 	operator   operator
 	admin      administration
 	commands   commands
@@ -117,6 +118,7 @@ func New(c Config) *Machine {
 	m.undoesDirectories = c.UndoesDirectories
 	m.reboot.allowed = c.RealTime && !m.externalBrokers() && c.Plan.Target.Size() > 1
 	m.replicas = newReplicaReading(c)
+	m.episodes = newEpisodes(c.Plan)
 	m.waits.slowStarts = c.SlowStarts
 	m.application.startsAfter = c.StartsAfter
 	m.adaptFaults(c)
@@ -339,6 +341,7 @@ func (m *Machine) Observe(now int64, e history.Event) {
 		m.countEffect(now, e.ID)
 	}
 	m.replicas.observe(&e)
+	m.episodes.messages.Observe(&e)
 	if m.drain != nil {
 		m.drain.Observe(e)
 		if m.plan.Target.Absent() && m.phase == history.PhaseDrain && m.drain.Done() { // no status poll causes a step
@@ -438,6 +441,7 @@ func (m *Machine) advance() {
 		m.supervise(p)
 	}
 	m.startDueConsumers()
+	m.advanceEpisode()
 	m.holdPlan()
 	m.holdBackQuiet()
 	m.operate()
@@ -457,6 +461,7 @@ type Progress struct {
 	Waiting        string // description of a long wait, such as "broker-1 to become ready"; "" if there is none
 	Trial          string // description of the standard fault in progress, or ""
 	TrialsLeft     int    // number of standard faults that are expected to follow it
+	Episode        string // description of the episode in progress, such as "episode 3 of 30: …", or ""
 	Wait           Wait   // the long wait of the standard faults, once it has lasted a minute; zero if there is none
 }
 
@@ -466,7 +471,7 @@ type Wait = trials.Wait
 // Progress returns the run's current phase and counters.
 func (m *Machine) Progress() Progress {
 	return Progress{
-		Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.effective, Waiting: m.waiting(),
+		Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.effective, Waiting: m.waiting(), Episode: m.describeEpisode(),
 		Trial: m.trials.runner.Current(), TrialsLeft: m.trials.runner.Left(), Wait: m.trials.runner.Wait(),
 	}
 }

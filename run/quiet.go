@@ -55,7 +55,7 @@ func (m *Machine) keepQuiet() {
 	if granted {
 		q.until, q.wanted = max(q.until, m.now+q.wanted), 0
 	}
-	inside := m.now < q.until && !m.reached(q.until)
+	inside := m.now < q.until && !m.reached(q.until) || m.episodes.recoversSlowly
 	for i, w := range m.plan.Phases.Quiet {
 		if m.scheduler == nil || !m.reached(m.chaosBegan+w.From) {
 			continue

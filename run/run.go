@@ -180,9 +180,10 @@ const (
 	// response is a note in the history.
 	Instruct
 
-	Hold         // make the consumer Process leave its further deliveries unanswered
-	Release      // make the consumer Process finish those deliveries
+	Hold         // make the consumer Process leave its further deliveries unanswered, or the producer start no messages
+	Release      // make the consumer Process finish those deliveries, or the producer return to its usual pace
 	ReadReplicas // read each replica of the workload's topic and its Channels -> ReplicasRead
+	Rush         // make the producer Process send up to Count extra messages, one right after another
 )
 
 // Effect is a command that the machine gives to its host.
@@ -202,6 +203,7 @@ type Effect struct {
 	Replicas bool  // for Look, also report the brokers whose replicas of the topic lag
 	Traced   bool  // for Start, a fault needs the broker's file operations
 	Until    int64
+	Count    int
 	Text     string
 }
 

@@ -20,6 +20,7 @@ import (
 //	created, operated, replicas, joined broker-4, accepted 1, reconfigured 1, declined 1
 //	survey broker-2 0 [x]     the leader, the backlog, a lagging broker
 //	acks 3, began consumer-1, sentinel, consumed     history lines
+//	published m1, delivered m1 consumer-a-1          the history lines of one message
 //	calling broker-1 read a   a file operation
 //	asked 5, stood 9          in seconds
 //	-                         time passes
@@ -129,6 +130,11 @@ func eventOf(text string, now int64) (ev Event, lines []history.Event) {
 		for range n {
 			line(history.Event{Ev: history.Ack})
 		}
+	case "published":
+		line(history.Event{Ev: history.Attempt, Src: "producer-1", ID: words[1]})
+		line(history.Event{Ev: history.Ack, Src: "producer-1", ID: words[1]})
+	case "delivered":
+		line(history.Event{Ev: history.Consume, Src: words[2], Channel: "a", ID: words[1]})
 	case "began":
 		line(history.Event{Ev: history.Note, What: history.NoteStarted, Src: words[1], Try: max(n, 1)})
 	case "sentinel":
@@ -183,5 +189,5 @@ func words(e *Effect) string {
 	case Grant:
 		return fmt.Sprintf("grant until %d", e.Until/millisecond)
 	}
-	return strings.TrimSpace(map[EffectKind]string{Stop: "stop", Kill: "kill", Drain: "drain", Hold: "hold", Release: "release", Look: "look", Done: "done"}[e.Kind] + " " + e.Process + e.Text)
+	return strings.TrimSpace(map[EffectKind]string{Stop: "stop", Kill: "kill", Drain: "drain", Hold: "hold", Release: "release", Rush: "rush", Look: "look", Done: "done"}[e.Kind] + " " + e.Process + e.Text)
 }

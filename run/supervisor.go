@@ -213,7 +213,7 @@ func (m *Machine) exited(p *process, how End, words string) {
 	}
 	switch a := m.terminatingFault(p); {
 	case a != nil: // the fault that ended the process will restart it
-		a.exitedAt, a.evidence = m.now, words
+		a.exitedAt, a.exitedBy, a.evidence = m.now, how, words
 		if a.fault.Kind == faults.Wipe || a.fault.Kind == faults.Replace {
 			p.member = false
 			m.losesData(p)
@@ -233,11 +233,11 @@ func (m *Machine) leaveOut(p *process, why string) {
 }
 
 // stopTimedOut records that a broker has not shut down in time. That is a failure if the broker
-// was to come back. If the run is done with it, only Pestle's own broker promises to exit in
+// was to come back. If the run is done with it, or an episode stops a majority, only Pestle's own broker promises to exit in
 // time: other systems may wait for clients, or for a majority that has been stopped too.
 func (m *Machine) stopTimedOut(p *process) {
 	what := history.NoteAbsent
-	if p.retired && !scenarios.Own(m.plan.Target) {
+	if (p.retired || m.stopsWithMajority(p)) && !scenarios.Own(m.plan.Target) {
 		what = history.NoteSlowStop
 	}
 	m.note(what, p, "it did not shut down in time when asked to stop")

@@ -56,7 +56,7 @@ func suitsUnreadChannel(load scenarios.Workload) bool {
 func fitsUnreadChannel(plan scenarios.Plan) bool {
 	var messages, bytes int64
 	for _, p := range plan.Workload.Producers {
-		n := plan.Phases.Chaos / max(p.Interval, 1)
+		n := plan.ExpectedChaos() / max(p.Interval, 1)
 		messages += n
 		bytes += min(n, mostUnreadMessages) * int64(p.MinSize+p.MaxSize) / 2
 	}

@@ -11,8 +11,8 @@ import (
 
 // This file stops the plan's clock at the points where the plan must not go on until the
 // run has caught up with it: between the faults of a group, before a quiet window that
-// follows a long partition, before the last chance to inject a kind of fault, and before a fault
-// that would find no broker serving.
+// follows a long partition, before the last chance to inject a kind of fault, before a fault
+// that would find no broker serving, and at each step of an episode.
 
 const (
 	// pendingWithin is how long the plan waits for a fault of a group that cannot start, for
@@ -34,6 +34,7 @@ type waitPoint struct {
 	idle bool // also wait until all faults have ended and all brokers are ready
 	ref  int  // if not 0, the point is the last chance of this fault, and waits for nothing else
 
+	ofEpisode   bool // the point is a step or the end of an episode, which advanceEpisode passes
 	needsBroker bool // the point waits until a broker serves, and for nothing else
 }
 
@@ -49,9 +50,15 @@ type waits struct {
 // planWaits lists the plan's wait points.
 func (m *Machine) planWaits() {
 	firstGroup, outage := never, false
-	var points []waitPoint
+	points := m.planEpisodes()
+	if len(points) > 0 {
+		firstGroup = points[0].at
+	}
 	for _, f := range m.planned {
 		outage = outage || m.causesBackoff(f)
+		if f.Episode != 0 {
+			continue
+		}
 		if f.Group != "" && f.Anchor.After == nil {
 			points, firstGroup = append(points, waitPoint{at: f.Anchor.At, idle: true}), min(firstGroup, f.Anchor.At)
 		}
@@ -114,6 +121,9 @@ func (m *Machine) holdPlan() {
 
 // mustWait reports whether the plan may not pass a wait point yet.
 func (m *Machine) mustWait(point waitPoint) bool {
+	if point.ofEpisode {
+		return true
+	}
 	if point.ref != 0 {
 		return m.keepsLastChance(point.ref)
 	}

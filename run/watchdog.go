@@ -36,6 +36,9 @@ func longestFault(list []faults.Fault) (longest int64) {
 		if f.Kind == faults.Command {
 			length += 2 * f.CommandTimeout()
 		}
+		for _, c := range f.Await {
+			length += c.Within
+		}
 		longest = max(longest, length)
 	}
 	return longest
@@ -132,6 +135,9 @@ func (m *Machine) awaited() string {
 	}
 	if m.quiet.wants(m.now) {
 		list = append(list, "the fault-free period that the workload requested to end")
+	}
+	if len(list) == 0 && m.episodes.recoversSlowly {
+		return "the brokers to serve " + m.unserved() + " again"
 	}
 	if len(list) == 0 {
 		return "the next fault to find its target"

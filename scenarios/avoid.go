@@ -23,6 +23,7 @@ func avoidanceKeys() []form.Key {
 		{Path: "avoidable[].reason", Shape: form.Text, Hi: maxReason, Required: true, About: "What is then left out and why, in full sentences."},
 		{Path: "avoidable[].groups", Shape: form.Slugs, Hi: maxOmissions, About: "The fault groups that no seed then runs."},
 		{Path: "avoidable[].sets", Shape: form.Any, Form: "a mapping of key paths to values", About: "The keys that take the trigger out, with paths as for --set. A --set flag overrides them. The patterns of files.skip and the conditions of workload.topics_with add up over the entries."},
+		omittedPartsKey(avoidableKey),
 		{Path: avoidKey, Shape: form.Slugs, Hi: maxOmissions, About: "The entries of avoidable to leave out, or all, which every scenario accepts. The plan and the verdict name each one. This key is meant for --set."},
 	}
 }
@@ -68,8 +69,8 @@ func (r *systemReader) checkAvoidable(at string, sets *form.Node) {
 	changes, isMapping := sets.Entries()
 	if sets != nil && !isMapping {
 		r.fail(at+".sets", "must be a mapping of key paths to values")
-	} else if len(changes)+len(r.List(at+".groups", nil)) == 0 {
-		r.fail(at, "changes nothing; give it the key groups or sets")
+	} else if len(changes)+len(r.List(at+".groups", nil))+len(r.List(at+"."+episodesKey, nil)) == 0 {
+		r.fail(at, "changes nothing; give it the key groups, episodes or sets")
 	}
 	for _, c := range changes {
 		if selectsOmissions(c.Name) {

@@ -292,7 +292,7 @@ func (s Scenario) checkCompose() error {
 		return s.contradiction(key, "%s", why)
 	}
 	for _, f := range s.faults {
-		if s.compose != nil && isPowerLoss(f) && f.chance > 0 && !f.canFallBack() && !s.isHazardLine(f) && !s.compose.Allows(AllowPowerLoss) {
+		if s.compose != nil && isPowerLoss(f) && f.chance > 0 && !f.canFallBack() && !s.compose.Allows(AllowPowerLoss) {
 			return s.contradiction(f.path+".kind", "is power-loss, for which a container with CAP_SYS_ADMIN attaches a loop device on the engine's machine; to permit that, %s", allowPowerLoss)
 		}
 	}

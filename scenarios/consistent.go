@@ -24,6 +24,7 @@ func (s Scenario) checkConsistency() error {
 		s.checkStandard(),
 		s.checkFiles(),
 		s.checkWorkload(),
+		s.checkEpisodes(),
 		s.checkGroups(),
 		s.checkPhases(),
 		s.checkReadReplicas(),
@@ -159,12 +160,6 @@ func (s Scenario) checkMessageDelays() error {
 	return nil
 }
 
-// delaysMessages reports whether the workload defers any publish or requeues with a delay.
-func (s Scenario) delaysMessages() bool {
-	return slices.ContainsFunc(s.most.Producers, func(p Producer) bool { return p.DeferPermille > 0 }) ||
-		slices.ContainsFunc(s.most.Consumers, func(c Consumer) bool { return c.RequeuePermille > 0 && c.RequeueDelay >= millisecond })
-}
-
 // delayAdvice returns advice that lists the ways of delaying messages that the target
 // supports.
 func (s Scenario) delayAdvice() string {
@@ -216,7 +211,7 @@ func (s Scenario) checkPhases() error {
 // checkRequirements rejects required properties that the scenario could never check, and
 // claims that it could never satisfy.
 func (s Scenario) checkRequirements() error {
-	if slices.Contains(s.properties, checker.NotEarly) && !s.delaysMessages() {
+	if slices.Contains(s.properties, checker.NotEarly) && !s.most.delaysMessages() {
 		return s.contradiction("properties", "include the not-early property, but no message is delayed: %s", s.delayAdvice())
 	}
 	if s.checksProgress() && len(s.phases.Quiet) == 0 && len(s.groups()) == 0 {

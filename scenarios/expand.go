@@ -63,17 +63,19 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	s.phases = p.Phases
 	p.Groups = s.drawGroups(seed)
 	occurrences := s.draw(seed)
+	steps := s.addEpisodes(seed, &p)
 	s.placeGroups(occurrences, &p)
 	occurrences, err := s.place(seed, occurrences, p.Phases.Chaos)
 	if err != nil {
 		return Plan{}, err
 	}
 	p.Faults = appendFaults(assignRefs(occurrences), p.Faults) // optional features may have added procedures such as rolling restarts
-	for i := range p.Faults {                                  // a fault may have no effect while the producers are idle, so make all faults optional
-		p.Faults[i].Maybe = p.Faults[i].Maybe || p.Phases.Silence > 0
-	}
 	for _, f := range p.Faults {
 		p.Phases.Chaos = max(p.Phases.Chaos, f.Anchor.At+f.For+faults.Settle) // extend the chaos phase to cover faults with "when: last"
+	}
+	s.addHandover(steps, &p)
+	for i := range p.Faults { // a fault may have no effect while the producers are idle, so make all faults optional
+		p.Faults[i].Maybe = p.Faults[i].Maybe || p.Phases.Silence > 0
 	}
 	if !s.adapted() {
 		p.addBurstOutage()

@@ -19,6 +19,9 @@ import (
 
 // groups lists the names of the scenario's fault groups, in file order.
 func (s Scenario) groups() (names []string) {
+	if s.hasHazardFaults() {
+		return episodeGroups()
+	}
 	for _, f := range s.faults {
 		if f.group != "" && !slices.Contains(names, f.group) {
 			names = append(names, f.group)
@@ -29,6 +32,9 @@ func (s Scenario) groups() (names []string) {
 
 // usableGroups lists the groups that have a line which a plan can include.
 func (s Scenario) usableGroups() []string {
+	if s.hasHazardFaults() {
+		return s.episodeSpace(s.most, without(s.groups(), s.avoidedGroups...)).usableGroups()
+	}
 	return slices.DeleteFunc(without(s.groups(), s.avoidedGroups...), func(name string) bool {
 		return !slices.ContainsFunc(s.faults, func(f faultLine) bool {
 			return f.group == name && f.after == nil && f.chance > 0 && s.externalLineRefusal(f) == "" && !s.omitsLine(f)
@@ -76,15 +82,12 @@ func (s Scenario) checksProgress() bool {
 // placeGroups appends the plan's groups to its chaos phase. A group's faults follow one
 // another, and then comes a quiet window if the scenario checks progress.
 func (s Scenario) placeGroups(all []*occurrence, p *Plan) {
-	ph := &p.Phases
-	addWindow := func() {
-		if s.checksProgress() {
-			window := Quiet{From: ph.Chaos, To: ph.Chaos + s.file.Number("phases.quiet.for") + ph.Silence}
-			ph.Quiet, ph.Chaos = append(slices.Clone(ph.Quiet), window), window.To
-		}
+	if s.hasHazardFaults() { // its groups only select episodes
+		return
 	}
+	ph := &p.Phases
 	if len(p.Groups) == 0 && len(ph.Quiet) == 0 { // the scenario relies on the windows of its groups
-		addWindow()
+		s.addQuietWindow(ph)
 	}
 	for _, name := range p.Groups {
 		ph.Chaos += faults.Settle
@@ -94,7 +97,15 @@ func (s Scenario) placeGroups(all []*occurrence, p *Plan) {
 				ph.Chaos += totalLength(o.holds())
 			}
 		}
-		addWindow()
+		s.addQuietWindow(ph)
+	}
+}
+
+// addQuietWindow extends the chaos phase by a quiet window, if the scenario checks progress.
+func (s Scenario) addQuietWindow(ph *Phases) {
+	if s.checksProgress() {
+		window := Quiet{From: ph.Chaos, To: ph.Chaos + s.file.Number("phases.quiet.for") + ph.Silence}
+		ph.Quiet, ph.Chaos = append(slices.Clone(ph.Quiet), window), window.To
 	}
 }
 

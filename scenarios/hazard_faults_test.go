@@ -35,7 +35,7 @@ func hazardPlan(t *testing.T, text, world string, root bool) Plan {
 func kindsOnBrokers(p Plan) string {
 	kinds := map[string]bool{}
 	for _, f := range p.Faults {
-		if f.OnBroker() && f.Kind != faults.Pause {
+		if f.OnBroker() && f.Kind != faults.Pause && f.Kind != faults.Stop && f.Kind != faults.DiskSlow {
 			kinds[string(f.Kind)] = true
 		}
 	}
@@ -52,9 +52,9 @@ func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 		root              bool
 		kinds, limited    string
 	}{
-		{"a simulated cluster", "target: {nodes: 3}", WorldSim, false, "disk-full disk-write-short fsync-error kill partition power-loss", ""},
-		{"one real node", "", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", ""},
-		{"an unsafe setting gets the same faults", "target: {durability: memory}", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", ""},
+		{"a simulated cluster", "target: {nodes: 3}", WorldSim, false, "disk-write-short fsync-error kill partition power-loss", ""},
+		{"one real node", "", WorldProcess, true, "disk-write-short fsync-error kill power-loss", ""},
+		{"an unsafe setting gets the same faults", "target: {durability: memory}", WorldProcess, true, "disk-write-short fsync-error kill power-loss", ""},
 		{"no root", "target: {nodes: 3}", WorldProcess, false, "kill", "cluster-power-loss directory-loss partition power-loss sync-error write-error"},
 		{"another system in Docker", "target: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, true, "kill partition", ofDisk},
 		{
@@ -73,8 +73,6 @@ func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 				t.Errorf("the brokers get %q, want %q", got, c.kinds)
 			}
 			limits := plan.HazardScope(c.world).Limits
-			delete(limits, checker.HazardGracefulStop) // see hazard_scope_test.go
-			delete(limits, checker.HazardDelayedMessages)
 			if got := strings.Join(slices.Sorted(maps.Keys(limits)), " "); !plan.Target.Existing() && got != c.limited {
 				t.Errorf("limited: %q, want %q", got, c.limited)
 			}
@@ -89,22 +87,10 @@ func TestEverySystemAndSizeHasHazardFaults(t *testing.T) {
 	for _, kind := range target.Kinds() {
 		for _, nodes := range kind.Nodes {
 			plan := hazardPlan(t, "target: {kind: "+kind.Name+", nodes: "+strconv.Itoa(nodes)+"}", WorldProcess, true)
-			if kindsOnBrokers(plan) == "" {
-				t.Errorf("%d nodes of %s get no fault", nodes, kind.Name)
+			if len(plan.Episodes) < 5 {
+				t.Errorf("%d nodes of %s get only %d episodes", nodes, kind.Name, len(plan.Episodes))
 			}
 		}
-	}
-}
-
-func TestHazardsFailSyncsWithAndWithoutDirectories(t *testing.T) {
-	var actions []string
-	for _, f := range hazardPlan(t, "", WorldProcess, true).Faults {
-		if f.Kind == faults.FsyncError {
-			actions = append(actions, f.Action)
-		}
-	}
-	if want := []string{"", faults.ActionFilesOnly}; !slices.Equal(actions, want) {
-		t.Errorf("the actions of fsync-error are %q, want %q", actions, want)
 	}
 }
 

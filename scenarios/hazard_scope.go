@@ -76,10 +76,20 @@ func canDelay(t Target, client string) bool {
 	return !noDeferral || !noRequeueDelay
 }
 
-// limitByEpisodes limits the hazards that release 0.8.0 did not have, so that a gate that was green
-// for a scenario stays green.
+// limitByEpisodes limits the hazards that release 0.8.0 did not have, unless the plan has an episode
+// for them. A gate that was green for a scenario then stays green.
 func (p Plan) limitByEpisodes(limit limiter) {
-	limit("The plan has no episode for it.", checker.HazardGracefulStop, checker.HazardDelayedMessages)
+	const why = "The plan has no episode for it."
+	stopsOverBacklog := func(e Episode) bool {
+		return e.Blow == faults.Stop && (e.Queue == faults.Waiting || e.Queue == faults.Held)
+	}
+	crashesOverDelay := func(e Episode) bool { return e.Queue == faults.Delayed && checker.IsCrash(string(e.Blow)) }
+	if !slices.ContainsFunc(p.Episodes, stopsOverBacklog) {
+		limit(why, checker.HazardGracefulStop)
+	}
+	if !slices.ContainsFunc(p.Episodes, crashesOverDelay) {
+		limit(why, checker.HazardDelayedMessages)
+	}
 }
 
 // hazardsOfPowerLoss lists the hazards that need a power loss.

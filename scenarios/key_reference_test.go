@@ -39,7 +39,7 @@ var keyReaders = []keyReader{
 		title:  "Keys for a list of faults",
 		intro:  "You need these keys only if you write your own faults, for a service or for a broker.",
 		suffix: " with a list of faults",
-		paths:  strings.Fields(`faults[] few groups omits restore avoidable avoid unsupported claims phases.chaos phases.quiet workload.producers`),
+		paths:  strings.Fields(`faults[] few groups episodes omits restore avoidable avoid unsupported claims phases.chaos phases.quiet workload.producers`),
 	},
 	forBrokers: {
 		title:  "Keys for brokers",

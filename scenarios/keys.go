@@ -27,6 +27,7 @@ func keys() form.Table {
 	all = append(all, featureKeys()...)
 	all = append(all, faultKeys()...)
 	all = append(all, omissionKeys()...)
+	all = append(all, episodeKeys()...)
 	all = append(all, unsupportedKeys()...)
 	all = append(all, mixKeys()...)
 	return append(all, requirementKeys()...)

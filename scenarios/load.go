@@ -230,6 +230,9 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 	if s, err = s.withAvoidance(root); err != nil {
 		return Scenario{}, err
 	}
+	if s, err = s.withOmittedParts(); err != nil {
+		return Scenario{}, err
+	}
 	return s, firstError(s.checkExistingTopic(), s.checkConsistency())
 }
 
@@ -238,8 +241,8 @@ func withHazardFaults(s Scenario, root *form.Node, system *target.Description) (
 	if err := s.checkHazardFaults(); err != nil {
 		return s, err
 	}
-	lines, channels := s.hazardLines()
-	list, err := form.Parse([]byte(lines), form.In(hazardsName))
+	channels := s.hazardChannels()
+	list, err := form.Parse([]byte(hazardLines), form.In(hazardsName))
 	if err != nil {
 		return s, err
 	}

@@ -43,7 +43,11 @@ func (s Scenario) Notes() (notes []string) {
 // Gaps returns the faults that every plan leaves out, although the scenario or its defaults have
 // them. A plan does not record these.
 func (s Scenario) Gaps() (gaps []gap.Gap) {
-	for _, f := range s.faults {
+	lines := s.faults
+	if s.hasEpisodes() {
+		lines = append(slices.Clone(lines), s.crashLine())
+	}
+	for _, f := range lines {
 		if g, leftOut := s.lineGap(f); leftOut {
 			gaps = gap.Add(gaps, g)
 		}

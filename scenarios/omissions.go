@@ -61,6 +61,7 @@ func omissionKeys() []form.Key {
 		{Path: "omits[].name", Shape: form.Slug, Required: true, About: "The name of the trigger, for the key restore."},
 		{Path: "omits[].reason", Shape: form.Text, Hi: maxReason, Required: true, About: "What is left out and why, in full sentences."},
 		{Path: "omits[].restores", Shape: form.Any, Form: "a mapping of key paths to single values", Required: true, About: "The keys that put the trigger back, with paths as for --set, such as faults.crash.chance: 100%. A --set flag overrides them."},
+		omittedPartsKey(omitsKey),
 		{Path: restoreKey, Shape: form.Slugs, Hi: maxOmissions, About: "The entries of omits to put back, or all. This key is meant for --set."},
 	}, avoidanceKeys()...)
 }

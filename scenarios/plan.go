@@ -34,6 +34,8 @@ type Plan struct {
 	Workload Workload       `json:"workload"`
 	Phases   Phases         `json:"phases"`
 	Faults   []faults.Fault `json:"faults"` // Sorted by their numbers.
+	// Episodes names the parts of each episode. The faults refer to them by their number, from 1.
+	Episodes []Episode `json:"episodes,omitempty"`
 	// Standard is set, in place of Faults, for "faults: standard".
 	Standard *Standard `json:"standard,omitempty"`
 	// Files is set, in place of Faults, for "faults: files".

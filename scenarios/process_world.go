@@ -135,7 +135,7 @@ func (s Scenario) omitsLine(f faultLine) bool {
 
 // leavesOutIn reports whether a line is one that need not run, and cannot in a world.
 func (s Scenario) leavesOutIn(world string, f faultLine) bool {
-	return s.leavesOutFilePoint(world, f) || s.leavesOutHazardLine(world, f) || s.leavesOutUnsupported(world, f)
+	return s.leavesOutFilePoint(world, f) || s.leavesOutUnsupported(world, f)
 }
 
 // omitsFeature reports whether the scenario's world or client program leaves out a key under "features".

@@ -33,6 +33,7 @@ type Scenario struct {
 
 	knownOmissions []Omission // The known triggers that the plans leave out.
 	avoidedGroups  []string   // The fault groups that the key avoid leaves out.
+	omittedParts   []string   // The parts that those triggers take out of the episodes.
 	unprivileged   bool       // Whether the process that loaded the scenario may not create disks, as only root with its capabilities may.
 
 	mix []mixPart // The parts of a mix, which has only the exported fields besides.

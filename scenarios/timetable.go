@@ -33,18 +33,23 @@ func (p Plan) Timetable() string {
 	}
 	fmt.Fprintf(&b, "\n        at  ref  %-*s  target                      for\n", width, "kind")
 	quiet := p.Phases.Quiet
-	for _, f := range p.Faults {
+	episode := 0
+	for _, f := range p.faultsInOrder() {
 		for f.Anchor.After == nil && len(quiet) > 0 && quiet[0].From <= f.Anchor.At {
 			writeQuiet(&b, quiet[0])
 			quiet = quiet[1:]
 		}
-		if f.Anchor.After != nil && f.Anchor.After.Fault == 0 {
+		if f.Episode != 0 && f.Episode != episode {
+			episode = f.Episode
+			fmt.Fprintf(&b, "%10s  episode %d: %s\n", seconds(f.Anchor.At), episode, p.Episodes[episode-1].Describe())
+		}
+		if f.Anchor.After != nil && f.Anchor.After.Fault == 0 && f.Episode == 0 {
 			for _, q := range quiet {
 				writeQuiet(&b, q)
 			}
 			quiet = nil
 		}
-		line := fmt.Sprintf("%10s  %3d  %-*s  %-24s  %6s  %s", formatStart(f.Anchor), f.Ref, width, f.Kind, f.Target, form.FormatDuration(f.For), details(f))
+		line := fmt.Sprintf("%10s  %3d  %-*s  %-24s  %6s  %s", formatStart(f), f.Ref, width, f.Kind, f.Target, form.FormatDuration(f.For), details(f))
 		b.WriteString(strings.TrimRight(line, " ") + "\n")
 	}
 	for _, q := range quiet {
@@ -174,6 +179,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 		chaos = "until the last fault"
 		drain = p.describeWait(ph.DrainWithin, p.Standard.Long.Drain)
 	}
+	if len(p.Episodes) > 0 {
+		chaos += " and " + counted(int64(len(p.Episodes)), "episode")
+	}
 	if ph.ReadReplicas {
 		chaos += ", a read of each replica"
 	}
@@ -207,10 +215,10 @@ func writeQuiet(b *strings.Builder, q Quiet) {
 }
 
 // formatStart returns the timetable's first column: the fault's start time, or a dot if it
-// has a trigger.
-func formatStart(a faults.Anchor) string {
-	if a.After == nil {
-		return seconds(a.At)
+// has a trigger or belongs to an episode.
+func formatStart(f faults.Fault) string {
+	if f.Anchor.After == nil && f.Episode == 0 {
+		return seconds(f.Anchor.At)
 	}
 	return "·"
 }
@@ -255,7 +263,16 @@ func details(f faults.Fault) string {
 	if f.Aim > 0 {
 		parts = append(parts, "aimed "+form.FormatDuration(f.Aim)+" after the next send")
 	}
-	if f.Overlap {
+	if len(f.Await) > 0 {
+		parts = append(parts, "awaits "+describeConditions(f.Await))
+	}
+	if len(f.Until) > 0 {
+		parts = append(parts, "until "+describeConditions(f.Until))
+	}
+	if f.ForGood {
+		parts = append(parts, "for good")
+	}
+	if f.Overlap && f.Episode == 0 {
 		parts = append(parts, "overlapping")
 	}
 	return strings.Join(parts, ", ")

@@ -92,7 +92,7 @@ func (s Scenario) adviceFor(kind faults.Kind) string {
 func (s Scenario) checkChosenGroups(world string) error {
 	for _, name := range s.file.List("groups", nil) {
 		remains := func(f faultLine) bool { return f.group == name && f.after == nil && !s.leavesOutUnsupported(world, f) }
-		if s.omitsUnsupported() && !slices.ContainsFunc(s.faults, remains) {
+		if s.omitsUnsupported() && !s.hasHazardFaults() && !slices.ContainsFunc(s.faults, remains) {
 			return fmt.Errorf("%s cannot get the faults of the group %s; remove it, or %s", s.describeBrokers(world), name, elsewhere)
 		}
 	}

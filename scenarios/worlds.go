@@ -177,7 +177,7 @@ func (s Scenario) checkWorld(world string) (path string, err error) {
 func (s Scenario) withWorlds() Scenario {
 	order := slices.DeleteFunc(worlds.Names(), func(world string) bool { return worlds.Inner(world) != world })
 	needsRoot := func(f faultLine) bool { return !faults.BySignal(faults.Kind(f.kind)) && !f.sample().FailsCall() }
-	if !slices.ContainsFunc(s.faults, needsRoot) {
+	if !slices.ContainsFunc(s.faults, needsRoot) && !s.hasEpisodes() {
 		order = append([]string{WorldProcess}, slices.DeleteFunc(order, func(world string) bool { return world == WorldProcess })...)
 	}
 	if s.most.Discovery == "" && s.Target.Image == "" && !s.fromCommandLine(clientCommandKey) {

@@ -126,6 +126,8 @@ func (c *client) handle(now int64, in *input) {
 		c.report(now, workload.Event{Kind: workload.EvHold})
 	case evRelease:
 		c.report(now, workload.Event{Kind: workload.EvRelease})
+	case evRush:
+		c.report(now, workload.Event{Kind: workload.EvRush, Count: int(in.event.A)})
 	case evDrain:
 		c.report(now, workload.Event{Kind: workload.EvDrain})
 	}

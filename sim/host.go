@@ -125,6 +125,8 @@ func (w *world) execute(now int64, e *run.Effect) {
 		p.post(now+minCallLatency, evHold, 0)
 	case run.Release:
 		p.post(now+maxCallLatency, evRelease, 0)
+	case run.Rush:
+		p.post(now+minCallLatency, evRush, uint64(e.Count))
 	case run.ReadReplicas:
 		w.readReplicas(now, e.Channels)
 	case run.Impose:

@@ -88,8 +88,9 @@ const (
 	evSilence   // a producer must start no new publishes until time A
 	evDrain     // a producer must send its last message and stop publishing
 	evCPUDone   // the slowed CPU finishes the oldest input in the inbox; A identifies the slowdown
-	evHold      // a consumer must leave its further deliveries unanswered
-	evRelease   // a consumer must finish those deliveries
+	evHold      // a consumer must leave its further deliveries unanswered, or a producer start no messages
+	evRelease   // a client must go on as usual
+	evRush      // a producer must send up to A extra messages
 )
 
 const never = int64(1<<63 - 1)

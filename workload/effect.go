@@ -38,8 +38,9 @@ const (
 	EvSecondCopy // producer: send those messages again, and then take their responses
 	EvSkip       // producer: give up the next Count messages without sending them
 
-	EvHold    // consumer: record further deliveries, but answer none of them before EvRelease
-	EvRelease // consumer: finish those deliveries, and answer the next ones as usual
+	EvHold    // a consumer answers no further delivery before EvRelease, and a producer starts no message
+	EvRelease // a consumer finishes those deliveries, and a producer returns to its usual pace
+	EvRush    // producer: start up to Count extra messages, each as soon as no send is under way
 )
 
 // Event is an input to a Producer or Consumer.

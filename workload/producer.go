@@ -75,6 +75,8 @@ type Producer struct {
 	nextStart int64
 	credit    int // number of requested messages that have not been started
 	silent    silence
+	holding   bool // between EvHold and EvRelease
+	rush      int  // number of extra messages that EvRush still allows
 	malformed malformedSends
 	phase     producerPhase
 	pause     int64 // current backoff between attempts to send the end-of-run marker
@@ -176,6 +178,12 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 	case EvSilence:
 		p.silent = silence{from: now, until: e.Until}
 		p.nextStart = p.silent.adjustStart(p.nextStart, p.number == 1)
+	case EvHold:
+		p.holding = true
+	case EvRelease:
+		p.holding, p.rush = false, 0
+	case EvRush:
+		p.rush = e.Count
 	case EvCredit:
 		p.credit = e.Count
 	case EvMalformed:
@@ -218,7 +226,7 @@ func (p *Producer) NextDeadline() (int64, bool) {
 			deadline = min(deadline, m.retryAt)
 		}
 	}
-	if p.phase == producing && !p.cfg.OnRequest && p.pendingPublishes() < p.cfg.Pending {
+	if p.mayStartOnSchedule() {
 		deadline = min(deadline, p.nextStart)
 	}
 	if p.phase == sealing && len(p.open) == 0 {
@@ -240,12 +248,16 @@ func (p *Producer) advance(now int64, fx *Effects) {
 		p.startNext(now, fx)
 		p.skipExcluded()
 	}
-	if p.phase == producing && !p.cfg.OnRequest && p.nextStart <= now && p.pendingPublishes() < p.cfg.Pending {
+	if p.nextStart <= now && p.mayStartOnSchedule() {
 		p.startNext(now, fx)
 		if p.nextStart += p.cfg.Interval; p.nextStart <= now {
 			p.nextStart = now + p.cfg.Interval
 		}
 		p.scheduleNext()
+	}
+	if p.mayRush() {
+		p.rush--
+		p.startNext(now, fx)
 	}
 	if p.phase == draining && len(p.open) == 0 {
 		if p.phase = duplicating; p.cfg.Tries > 1 && p.cfg.Only == nil {

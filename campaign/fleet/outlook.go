@@ -95,7 +95,7 @@ func (f *fleet) preflight() (Outlook, error) {
 				// Faults that add brokers would add up to a larger cluster than any run has.
 				sample.Faults = slices.Concat(sample.Faults, slices.DeleteFunc(plan.Faults, func(f faults.Fault) bool { return f.Spares() > 0 }))
 			}
-			chaos += plan.Phases.Chaos
+			chaos += plan.ExpectedChaos()
 		}
 		if open == 0 {
 			continue

@@ -32,8 +32,12 @@ func repeated(seed uint64) bool { return random.Mix(seed)%100 < repeatPercent }
 // unless the run has a violation by then: that run is completed, so that it can be repeated.
 func simulate(ctx context.Context, plan scenarios.Plan) (result.Record, error) {
 	var w runMetrics
+	tally := reports.NewTally(plan)
 	first, check, err := campaign.Simulate(ctx, sim.Options{Plan: plan, DiscardHistories: true, Sink: func(e *history.Event) error {
 		w.observe(*e)
+		if e.Ev == history.Note { // only the episodes are needed
+			tally.Observe(e)
+		}
 		return nil
 	}})
 	switch {
@@ -43,7 +47,7 @@ func simulate(ctx context.Context, plan scenarios.Plan) (result.Record, error) {
 	default:
 		return result.Record{}, fmt.Errorf("interrupted: %w", err)
 	}
-	run := reports.Run{FaultLog: first.Faults, Faults: reports.NewFaultSummary(plan.Faults, first.Faults, check.ContradictedFaults())}
+	run := reports.Run{FaultLog: first.Faults, Episodes: tally.Episodes(), Faults: reports.NewFaultSummary(plan.Faults, first.Faults, check.ContradictedFaults())}
 	if err != nil {
 		run.HarnessError = err.Error()
 	}
@@ -137,6 +141,7 @@ func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record 
 			r.Claims = append(r.Claims, c.Name)
 		}
 	}
+	r.SetEpisodes(run.Episodes)
 	if run.Faults != nil {
 		r.SetFaults(run.Faults)
 		r.SetFaultRoles(run.FaultLog, run.Faults)

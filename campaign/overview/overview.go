@@ -47,6 +47,7 @@ type view struct {
 	BoundWords                          string
 	Shown                               []finding
 	MoreFindings                        int
+	EpisodeTables                       []episodeTable
 	FileTables                          []fileTable
 	InconclusiveReasons, HarnessReasons reasons
 	Curve                               *curve // coverage chart; nil if there is no coverage data
@@ -121,6 +122,7 @@ func render(c result.Campaign, diagnoses map[string]string) ([]byte, error) {
 		HarnessReasons:      newReasons("Harness errors", c.HarnessErrors),
 		Curve:               newCurve(c.Cover.Curve),
 		Facts:               facts(c),
+		EpisodeTables:       episodeTables(c),
 		FileTables:          fileTables(c),
 	}
 	for i, f := range c.Findings[:min(len(c.Findings), maxFindings)] {

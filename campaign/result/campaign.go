@@ -148,6 +148,8 @@ type Scenario struct {
 
 	Hazards reports.Hazards `json:"hazards,omitzero"` // the hazards that apply, added up over the runs that passed or failed; missing in the files of earlier releases
 
+	Episodes []EpisodeCount `json:"episodes,omitempty"` // the combinations that the episodes of the runs that passed or failed have tested
+
 	Files *FileSweep `json:"files,omitempty"` // what a scenario with "faults: files" has covered
 
 	ModelChecks ModelChecks `json:"model_checks,omitzero"`

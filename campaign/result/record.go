@@ -10,6 +10,7 @@ import (
 	"pestle/faults"
 	"pestle/reports"
 	"pestle/reports/subject"
+	"pestle/scenarios"
 )
 
 // Record is the result of one run, stored as one line of results.ndjson.
@@ -59,6 +60,8 @@ type Record struct {
 	ModelChecks ModelChecks `json:"model_checks,omitzero"`
 
 	Hazards []checker.Hazard `json:"hazards,omitzero"` // the hazards that apply, each tested or not
+
+	Episodes []scenarios.Episode `json:"episodes,omitempty"` // the episodes whose blow met their state of the queue
 
 	Gaps      []subject.Gap  `json:"not_tested,omitempty"` // what the run left out; empty in simulation
 	Used      []subject.Part `json:"used,omitempty"`       // the files that the run added to the subject

@@ -175,6 +175,7 @@ func (s *Scenario) count(r *Record) {
 	s.Acks += r.Acks
 	s.Warnings.add(r)
 	s.Hazards = checker.AddHazards(s.Hazards, r.countedHazards())
+	s.addEpisodes(r)
 	s.ModelChecks.add(r.ModelChecks)
 	for name, times := range r.FaultsByRole {
 		s.FaultsByRole = addCount(s.FaultsByRole, name, times)

@@ -145,9 +145,9 @@ func (d *display) progress(p driver.Progress) {
 	d.Shown, d.phase, d.acks = now, p.Phase, p.Acks
 }
 
-// waitingFor says what holds up a run, or else which standard fault is in progress. It may return "".
+// waitingFor says what holds up a run, or else which standard fault or episode is in progress. It may return "".
 func waitingFor(p driver.Progress) string {
-	doing := p.Trial
+	doing := cmp.Or(p.Trial, p.Episode)
 	switch {
 	case p.Waiting != "":
 		doing = "waiting for " + p.Waiting

@@ -195,12 +195,12 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 					return fmt.Errorf("standard input: invalid time %.40q in a hush command: must be an integer number of nanoseconds", argument)
 				}
 				pending = append(pending, workload.Event{Kind: workload.EvSilence, Until: t})
-			case "send", "skip":
+			case "send", "skip", "rush":
 				n, err := strconv.Atoi(argument)
 				if err != nil || n < 0 {
 					return fmt.Errorf("standard input: invalid count %.40q in a %s command: must be a whole number", argument, word)
 				}
-				kind := map[string]workload.EventKind{"send": workload.EvCredit, "skip": workload.EvSkip}[word]
+				kind := map[string]workload.EventKind{"send": workload.EvCredit, "skip": workload.EvSkip, "rush": workload.EvRush}[word]
 				pending = append(pending, workload.Event{Kind: kind, Count: n})
 			case "malformed":
 				n, err := strconv.Atoi(argument)
@@ -223,7 +223,7 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 			case "quit":
 				c.Stop()
 			default:
-				return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, skip, malformed, twice, first-copy, second-copy, hold, release, drain or quit", command)
+				return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, skip, rush, malformed, twice, first-copy, second-copy, hold, release, drain or quit", command)
 			}
 		case err := <-problems:
 			return err

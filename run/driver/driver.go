@@ -374,7 +374,7 @@ func (l *runner) reportProgress() {
 	p := Progress{Progress: l.machine.Progress(), Elapsed: runclock.RealSince(l.began), Planned: len(l.Plan.Faults), Starved: l.starved, Skipped: skipped()}
 	if l.Plan.Standard == nil {
 		phases := l.Plan.Phases
-		p.Total = time.Duration(phases.WarmUpWithin + phases.Chaos + phases.DrainWithin)
+		p.Total = time.Duration(phases.WarmUpWithin + l.Plan.ExpectedChaos() + phases.DrainWithin)
 	} else {
 		p.Failed = l.found.firstProperty()
 		p.Found = l.found

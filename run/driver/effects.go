@@ -86,6 +86,8 @@ func (l *runner) execute(e *run.Effect) {
 		l.check(l.Host.Tell(e.Process, "hold"))
 	case run.Release:
 		l.check(l.Host.Tell(e.Process, "release"))
+	case run.Rush:
+		l.check(l.Host.Tell(e.Process, "rush "+strconv.Itoa(e.Count)))
 	case run.ReadReplicas:
 		go l.readReplicas(l.cluster.Members(), e.Channels)
 	case run.Impose:

@@ -29,15 +29,16 @@ phases:
 features: {work: 50%, huge-messages: 50%}
 few: {groups: 1}
 
+avoidable:
+  - name: failed-writes
+    reason: No episode fails a write, because Artemis 2.40.0 can acknowledge a message whose write has failed.
+    episodes: [failing-writes]
+
+# Every seed has an episode for each hazard, and draws this many more.
+episodes: 6
+
 faults:
-  - {kind: kill, target: broker, for: 100ms..2s}
-  - {kind: power-loss, target: broker, times: 1..2, for: 100ms..2s}
-  # Pause a consumer to build a backlog; otherwise there would be nothing to lose.
-  - {name: behind, kind: pause, target: consumer-single, for: 5s, when: last}
-  - {kind: power-loss, target: broker, model: posix, for: 100ms..2s, after: {fault: behind, delay: 1s..2s}}
-  - {kind: stop, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: pause, target: broker, times: 1..2, for: 500ms..5s}
-  - {kind: disk-slow, target: broker, chance: 50%, for: 1s..4s, factor: 2..10}
   - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: clock-jump, target: broker, chance: 50%, for: 1s..6s, offset: -24h..24h}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}

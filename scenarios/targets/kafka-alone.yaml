@@ -45,10 +45,12 @@ phases:
 
 features: {work: 100%, batches: 70%}
 
+# Every seed has an episode for each hazard, and draws this many more.
+episodes: 3
+
 faults:
   - {kind: power-loss, target: broker, for: 100ms..1s, when: last}
   - {kind: kill, target: broker, for: 100ms..1s}
-  - {kind: stop, target: broker, chance: 50%, for: 100ms..1s}
   - {kind: pause, target: broker, chance: 50%, for: 500ms..8s}
   - {kind: silence, target: broker, chance: 50%, for: 500ms..3s}
   - {kind: loss, target: broker, chance: 50%, for: 1s..3s, rate: 5%..40%}

@@ -74,16 +74,17 @@ avoidable:
     reason: The workload's topic is not compacted, because on Kafka 4.4.0 a replica can then miss a transaction's marker, and a share group can stay at a removed offset.
     sets: {target.settings.cleanup: delete}
 
+# Every seed has an episode for each hazard, and draws this many more.
+episodes: 3
+
 faults:
   - {kind: kill, target: leader, for: 100ms..3s}
   - {kind: kill, target: metadata-leader, chance: 50%, for: 100ms..3s, with: controller=brokers}
   # A session lasts three or nine seconds, so some paused leaders are replaced.
   - {kind: pause, target: leader, for: 1s..8s}
-  - {kind: pause, target: follower, chance: 50%, for: 1s..5s}
   # The last in-sync replica goes down, and is the first to return.
   - {name: alone, kind: pause, target: followers, for: 8s..14s}
   - {kind: power-loss, target: leader, for: 100ms..2s, after: {fault: alone, delay: 5s..7s}}
-  - {kind: disk-slow, target: broker, chance: 40%, for: 1s..4s, factor: 2..10}
   - {kind: disk-stuck, target: broker, chance: 40%, for: 100ms..2s}
   # Network faults between brokers. Clients still reach every broker.
   - {kind: partition, target: leader, shape: minority, chance: 99.9%, for: 2s..10s}
@@ -180,11 +181,6 @@ faults:
   - {group: restarts, name: in-snapshot, kind: kill, target: broker, chance: 99.9%, for: 100ms, after: {point: "rename __cluster_metadata-0/*.checkpoint", process: any}}
   - {group: restarts, name: in-recovery, kind: file-error, target: broker, chance: 99.9%, for: 3s, after: {point: "read orders-*/*.log", process: any}}
   - {name: after-in-recovery, kind: kill, target: same, for: 100ms, after: {fault: in-recovery, delay: 2s}}
-
-  # These aim at the hazards partition and long-outage in every seed. An earlier group may have
-  # damaged or removed a broker, so they are optional.
-  - {kind: partition, target: leader, shape: minority, chance: 99.9%, for: 17s, when: last}
-  - {kind: kill, target: leader, chance: 99.9%, for: 25s, when: last}
 
   # See omits.
   - {name: blackout, kind: power-loss, target: brokers, chance: 0%, for: 100ms..2s, when: last}

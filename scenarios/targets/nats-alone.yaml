@@ -24,7 +24,7 @@ workload:
   send: {timeout: 1s, tries: 4, backoff: 50ms}
   channels:
     - {name: single, consumers: 1, in_flight: 3..20}
-    - {name: shared, consumers: 2, in_flight: 4..20, requeue: 0%..5%, requeue_delay: 0ms..100ms}
+    - {name: shared, consumers: 2, in_flight: 4..20, requeue: 0%..5%, requeue_delay: 0ms..100ms, forget: 1%}
   msg_timeout: 1s..2s
 
 phases:
@@ -41,12 +41,12 @@ avoidable:
     reason: The clock jumps only backward, because NATS 2.15.4 may not redeliver a message that was in flight while its clock was hours ahead.
     sets: {faults.jump.offset: -24h..-1s}
 
+# Every seed has an episode for each hazard, and draws this many more.
+episodes: 10
+
 faults:
   - {kind: power-loss, target: broker, times: 5..8, for: 100ms..500ms}
-  - {kind: kill, target: broker, times: 3..5, for: 100ms..500ms}
-  - {kind: stop, target: broker, chance: 50%, for: 100ms..1s}
   - {kind: pause, target: broker, chance: 50%, for: 500ms..3s}
-  - {kind: disk-slow, target: broker, chance: 50%, for: 1s..3s, factor: 2..10}
   - {name: jump, kind: clock-jump, target: broker, chance: 50%, for: 1s..4s, offset: -24h..24h}
   - {kind: silence, target: broker, chance: 50%, for: 500ms..3s}
   - {kind: reset, target: broker, times: 1..2}

@@ -36,7 +36,7 @@ workload:
   channels:
     # Some messages are always unfinished, so a queue is never empty when a fault comes.
     - {name: single, consumers: 1, in_flight: 10..30, work: 200ms..300ms}
-    - {name: shared, consumers: 3, in_flight: 4..20, requeue: 5%..10%, requeue_delay: 1s..4s, forget: 0%..2%}
+    - {name: shared, consumers: 3, in_flight: 4..20, requeue: 5%..10%, requeue_delay: 1s..4s, forget: 1%..2%}
   msg_timeout: 2s..5s
   values: {keys: 20..200, rate: 5/s..10/s}
   topics: 30
@@ -60,11 +60,13 @@ omits:
     reason: The servers are stopped gracefully after the stream has grown, because a kill at that point can destroy the stream on NATS 2.15.4.
     restores: {faults.grown.kind: kill}
   - name: leader-in-long-partition
-    reason: The long partition spares the leader, and a graceful restart follows the last partition, because NATS 2.15.4 can take over a minute to bring back a leader that was cut off.
+    reason: The long partition and the episodes do not cut off the leader, and a graceful restart follows the last partition, because NATS 2.15.4 can take over a minute to bring back a leader that was cut off.
     restores: {faults.long.target: leader, faults.snapshots.chance: 0%}
+    episodes: [partition]
   - name: slow-disk
-    reason: No disk is slow or stuck. These faults put a server on a FUSE file system, where it syncs too slowly to catch up on a busy machine.
+    reason: No disk is slow or stuck, because a server then syncs too slowly to catch up on a busy machine.
     restores: {faults.slow.chance: 100%, faults.stuck.chance: 100%}
+    episodes: [slow-disk]
   - name: higher-load
     reason: Each producer sends only 3 to 6 messages per second, because a server that is catching up syncs about 30 per second on a busy machine.
     restores: {workload.producers.rate: 20/s..40/s}
@@ -84,19 +86,20 @@ avoidable:
     sets: {workload.topics_with: operation!=scale}
   - name: forward-clock-jump
     reason: The clock jumps only backward, because NATS 2.15.4 may not redeliver a message that was requeued while its clock was hours ahead.
-    sets: {faults.6.offset: -24h..-1s}
+    sets: {faults.jump.offset: -24h..-1s}
   - name: small-blocks
     reason: The blocks have their default size, because on a busy machine a replica of NATS 2.15.4 can roll small ones too slowly to catch up.
     sets: {target.settings.thresholds: default}
+
+# Every seed has an episode for each hazard, and draws this many more.
+episodes: 3
 
 faults:
   - {kind: kill, target: brokers, times: 1..2, for: 100ms..2s}
   - {kind: power-loss, target: brokers, for: 100ms..2s, with: sync_interval!=default}
   - {kind: kill, target: leader, for: 100ms..3s}
-  - {kind: power-loss, target: broker, for: 100ms..3s, with: sync_interval!=default}
-  - {kind: stop, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: pause, target: leader, chance: 50%, for: 500ms..6s}
-  - {kind: clock-jump, target: broker, for: 1s..6s, offset: -24h..24h}
+  - {name: jump, kind: clock-jump, target: broker, for: 1s..6s, offset: -24h..24h}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}
   - {kind: reset, target: broker, chance: 50%, times: 1..3}
   # Longer than a send, a lease and a client's pings take to time out.
@@ -207,16 +210,14 @@ faults:
   - {group: streams, name: torn-snapshot, kind: disk-write-short, target: broker, chance: 99.9%, for: 3s, after: {point: "write snapshots/snap.*", process: any}}
   - {name: after-torn-snapshot, kind: kill, target: same, for: 100ms, after: {fault: torn-snapshot, delay: 2s}}
 
-  # These aim at the hazards partition, long-outage and redelivery in every seed. An earlier group may
-  # have damaged or removed a broker, so they are optional. A restart returns each producer to a
-  # broker of its own, so that the leader has one.
+  # These test the hazard partition, which the episodes leave out. An earlier group may have damaged
+  # or removed a broker, so they are optional. A restart returns each producer to a broker of its
+  # own, so that the leader has one.
   - {name: spread, kind: stop, target: producer-1, chance: 99.9%, for: 100ms, when: last}
   - {kind: stop, target: producer-2, for: 100ms, after: {fault: spread}}
   - {kind: stop, target: producer-3, for: 100ms, after: {fault: spread}}
   - {kind: partition, target: leader, shape: minority, for: 15s, after: {fault: spread, delay: 6s}}
   - {name: snapshots, kind: stop, target: brokers, for: 100ms, after: {fault: spread, delay: 23s}}
-  - {kind: kill, target: leader, chance: 99.9%, for: 30s, when: last}
-  - {kind: kill, target: consumer-single, chance: 99.9%, for: 8s, when: last}
 
   # See omits.
   - {name: slow, kind: disk-slow, target: broker, chance: 0%, for: 1s..4s, factor: 2..10}

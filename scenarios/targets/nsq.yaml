@@ -38,8 +38,10 @@ omits:
     reason: In the group restart-loop, consumers are killed at least 1.5 s apart. No result with closer kills is on record.
     restores: {faults.again.after.delay: 500ms..3s}
 
+# Every seed has an episode for each hazard, and draws this many more.
+episodes: 1
+
 faults:
-  - {kind: stop, target: broker, times: 2..4, for: 100ms..2s}
   - {kind: pause, target: broker, times: 1..3, for: 500ms..4s}
   - {kind: stop, target: consumer, times: 1..2, for: 100ms..2s}
   - {kind: kill, target: consumer, times: 1..2, for: 100ms..2s}

@@ -40,6 +40,15 @@ omits:
   - name: power-loss
     reason: The node never loses power, because a classic queue of version 2 confirms a message without syncing it.
     restores: {faults.crash.kind: power-loss}
+    episodes: [power-loss]
+
+avoidable:
+  - name: failed-writes
+    reason: No write fails, because a full disk makes RabbitMQ 4.2.5 delete the messages of its classic queues.
+    episodes: [failing-writes]
+
+# Every seed has an episode for each hazard, and draws this many more.
+episodes: 2
 
 faults:
   - {kind: pause, target: broker, chance: 50%, for: 500ms..4s}

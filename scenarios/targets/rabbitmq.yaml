@@ -35,7 +35,7 @@ omits:
     reason: No node is killed while it declares a queue, because that can leave a queue without a leader on RabbitMQ 4.2.5.
     restores: {faults.declare.chance: 100%}
   - name: final-power-loss
-    reason: All nodes lose power only in the groups old-leader, maintenance and crash-loop, because after the group damage the cluster may wait for a node that cannot start.
+    reason: All nodes lose power only in the episodes, which precede the groups, because after the group damage the cluster may wait for a node that cannot start.
     restores: {faults.blackout.chance: 100%}
 
 avoidable:
@@ -44,14 +44,15 @@ avoidable:
     groups: [redeclare]
   - name: reconnect-in-partition
     reason: Short partitions run in a group of their own, apart from the faults that make producers reconnect, because RabbitMQ 4.2.5 can block a channel that first publishes in one for 65 s.
-    sets: {faults.isolated.group: partitions, faults.bridged.group: partitions, faults.one-way.group: partitions}
+    sets: {faults.isolated.group: partitions, faults.bridged.group: partitions, faults.one-way.group: partitions, faults.spread.chance: 99.9%}
+    episodes: [partition, lagging-replica]
+
+# Every seed has an episode for each hazard, and draws this many more.
+episodes: 3
 
 faults:
   - {kind: kill, target: leader, for: 100ms..5s}
-  - {kind: power-loss, target: broker, chance: 50%, for: 100ms..5s}
-  - {kind: stop, target: broker, chance: 50%, for: 100ms..2s}
   - {kind: pause, target: broker, times: 1..3, for: 500ms..8s}
-  - {kind: disk-slow, target: broker, chance: 50%, for: 1s..4s, factor: 2..10}
   - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..2s}
   # Messages expire by the wall clock, so a jump could keep one in a delay queue for hours.
   - {kind: clock-jump, target: broker, chance: 50%, for: 1s..6s, offset: -24h..24h, with: dead_lettering=none}
@@ -115,31 +116,18 @@ faults:
   # Erlang gives up a connection between nodes after 45 to 75 seconds.
   - {group: long-partition, kind: partition, target: leader, shape: minority, for: 80s..90s}
 
-  # Three groups end with a power loss of all nodes. It cannot follow the group
-  # damage, because a cluster that restarts may wait for all of its nodes. Pausing a
-  # consumer first builds a backlog that could be lost.
-  - {group: old-leader, name: behind, kind: pause, target: consumer-single, for: 5s}
-  - {kind: power-loss, target: brokers, for: 100ms..2s, after: {fault: behind, delay: 1s..2s}}
-  - {group: maintenance, name: behind-2, kind: pause, target: consumer-single, for: 5s}
-  - {kind: power-loss, target: brokers, for: 100ms..2s, after: {fault: behind-2, delay: 1s..2s}}
-  - {group: crash-loop, name: behind-3, kind: pause, target: consumer-single, for: 5s}
-  - {kind: power-loss, target: brokers, for: 100ms..2s, after: {fault: behind-3, delay: 1s..2s}}
-
   # One node's Raft logs are damaged for good, so it may refuse to start. If it does
   # start, a pause of the leader lets it take over.
   - {group: damage, kind: file-damage, target: follower, files: "quorum/*/*.wal|quorum/*/*/*.segment|snapshot.dat", count: 1..5, for: 100ms}
   - {group: damage, kind: pause, target: leader, for: 10s}
 
-  # These aim at the hazards partition, long-outage and redelivery in every seed. An earlier group may
-  # have damaged or removed a broker, so they are optional. A restart returns each producer to a
+  # These test the hazard partition if the episodes avoid it. A restart returns each producer to a
   # broker of its own, so that the leader has one. Pestle may not see the new leader during the
   # partition, so the partition lasts longer than phases.recovery.
-  - {name: spread, kind: stop, target: producer-1, chance: 99.9%, for: 100ms, when: last}
+  - {name: spread, kind: stop, target: producer-1, chance: 0%, for: 100ms, when: last}
   - {kind: stop, target: producer-2, for: 100ms, after: {fault: spread}}
   - {kind: stop, target: producer-3, for: 100ms, after: {fault: spread}}
   - {kind: partition, target: leader, shape: minority, for: 27s, after: {fault: spread, delay: 6s}}
-  - {kind: kill, target: leader, chance: 99.9%, for: 35s, when: last}
-  - {kind: kill, target: consumer-shared, chance: 99.9%, for: 8s, aim: 30ms..60ms, when: last}
 
   # See omits.
   - {name: declare, kind: topics, action: create, chance: 0%}

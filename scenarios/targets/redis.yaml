@@ -16,7 +16,7 @@ workload:
   send: {timeout: 2s, tries: 4, backoff: 50ms}
   channels:
     - {name: single, consumers: 1, in_flight: 1..20}
-    - {name: shared, consumers: 3, in_flight: 2..20, forget: 0%..2%}
+    - {name: shared, consumers: 3, in_flight: 2..20, forget: 1%..2%}
   msg_timeout: 2s..5s
 
 phases:
@@ -47,15 +47,13 @@ avoidable:
     reason: Every power loss drops unsynced writes whole, because ext4 can keep a file's new size without its data, and Redis does not start if its file ends in zeros (redis-torn-write).
     sets: {faults.plain.model: untorn, faults.during-slow.model: untorn}
 
+# Every seed has an episode for each hazard, and draws this many more.
+episodes: 10
+
 faults:
   - {name: plain, kind: power-loss, target: broker, times: 3..6, for: 100ms..1s}
   - {name: strict, kind: power-loss, target: broker, model: untorn, chance: 70%, times: 1..2, for: 100ms..1s}
-  - {kind: kill, target: broker, times: 3..6, for: 100ms..1s}
-  - {kind: stop, target: broker, chance: 50%, times: 1..2, for: 100ms..1s}
   - {kind: pause, target: broker, chance: 50%, times: 1..2, for: 500ms..4s}
-  # Redis exits when it cannot write.
-  - {kind: disk-full, target: broker, chance: 50%, for: 100ms..2s}
-  - {kind: disk-write-short, target: broker, chance: 50%, for: 2s, count: 1}
   - {kind: disk-stuck, target: broker, chance: 50%, for: 100ms..400ms}
   - {kind: clock-jump, target: broker, times: 1..2, for: 1s..6s, offset: -24h..-1s}
   - {kind: clock-drift, target: broker, chance: 50%, for: 1s..6s, drift: -100000ppm..100000ppm}

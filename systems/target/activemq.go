@@ -13,6 +13,7 @@ func activemq() Kind {
 		Model:        "A single ActiveMQ Artemis broker, reached over AMQP 1.0. A topic is a multicast address, and a channel is a queue on it.",
 		Installation: "`pestle systems install` downloads a release from Maven Central (2.40.0 by default), so it requires `mvn` and Java. If no release is installed, Pestle uses the `artemis` on `PATH`.",
 		Nodes:        []int{1},
+		pace:         recoveryTimes{alone: 6},
 		Versions:     true,
 		Settings: []Setting{
 			{Name: "messages", About: "whether messages survive a restart of the broker", Choices: []string{"durable", "transient"}},

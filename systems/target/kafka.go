@@ -29,6 +29,7 @@ func kafka() Kind {
 		EmulatedCost: "one broker took 120 CPU seconds to start and serve for five seconds",
 		Installation: "`pestle systems install` downloads a release from Maven Central (4.4.0 by default), so it requires `mvn`. Kafka 4 runs on Java 17 or later. If no release is installed, Pestle uses the Kafka in `KAFKA_HOME`.",
 		Nodes:        []int{1, 3},
+		pace:         recoveryTimes{alone: 10, cluster: 15},
 		Versions:     true,
 		Copier:       true,
 		Settings: []Setting{

@@ -21,6 +21,7 @@ func nats() Kind {
 		Model:        "NATS with JetStream. A topic is a stream, and a channel is a durable consumer.",
 		Installation: "`pestle systems install` builds any release of NATS from source (the newest by default), so it requires Go. If no release is installed, Pestle uses the `nats-server` on `PATH`. For releases before 2.10, set `sync_interval` under `target.settings` to `2m` or `best`; `targets/nats` already does.",
 		Nodes:        []int{1, 3},
+		pace:         recoveryTimes{cluster: 6},
 		HTTP:         true,
 		Versions:     true,
 		Settings: []Setting{

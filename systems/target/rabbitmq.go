@@ -26,6 +26,7 @@ func rabbitmq() Kind {
 		EmulatedCost: rabbitMQEmulatedCost,
 		Installation: "By default, `pestle systems install` unpacks the RabbitMQ and Erlang packages from apt. Other releases come from conda-forge, which requires micromamba, mamba or conda. If no release is installed, Pestle uses the RabbitMQ in `/usr/lib/rabbitmq`.",
 		Nodes:        []int{1, 3},
+		pace:         recoveryTimes{alone: 10, cluster: 15},
 		HTTP:         true,
 		Versions:     true,
 		Settings: []Setting{
@@ -80,6 +81,7 @@ func rabbitmqStream() Kind {
 		EmulatedCost: rabbitMQEmulatedCost,
 		Installation: "RabbitMQ 3.11 or later is required (4.2.5 by default). Releases come from the same sources as those of `rabbitmq`, but are installed separately.",
 		Nodes:        []int{1, 3},
+		pace:         recoveryTimes{alone: 10, cluster: 15},
 		HTTP:         true,
 		Versions:     true,
 		fragile: map[Fragility]string{

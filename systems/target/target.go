@@ -142,6 +142,7 @@ type Kind struct {
 	topics  sidetopic.Menu       // See Target.TopicMenu.
 	risks   []risk               // See Target.LossySettings.
 	fragile map[Fragility]string // See Target.WhyFragile.
+	pace    recoveryTimes        // See Target.TypicalRecovery.
 	files   fileLayout           // See Target.FillingBody.
 
 	Name, About string

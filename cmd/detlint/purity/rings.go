@@ -58,6 +58,7 @@ var Pestle = Rings{
 	{Path: "pestle/internal/worlds"},
 	{Path: "pestle/run"},
 	{Path: "pestle/run/internal/inputs"},
+	{Path: "pestle/run/internal/messages"},
 	{Path: "pestle/run/internal/trials"},
 	{Path: "pestle/scenarios", Drivers: []string{"load.go", "load_mix.go"}},
 	{Path: "pestle/internal/form", Drivers: []string{"expand.go", "repair.go", "source.go", "yaml.go"}},

@@ -1,0 +1,75 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/campaign/result"
+	"pestle/faults"
+	"pestle/scenarios"
+)
+
+// episodeTable shows which combinations the episodes of a scenario have tested. A row is an impairment
+// with a moment, and a column is a blow with a state of the queue.
+type episodeTable struct {
+	Scenario     string
+	Times        int64
+	Combinations int
+	Blows        []faults.Kind
+	Queues       []faults.Evidence
+	Rows         []episodeRow
+}
+
+type episodeRow struct {
+	Impairment, Moment string
+	Cells              []episodeCell // one for each blow and state
+}
+
+type episodeCell struct {
+	Victims string // the initials of the victims, or the number of episodes if there is one broker
+	Details string // the same in words
+}
+
+func episodeTables(c result.Campaign) (tables []episodeTable) {
+	for _, s := range c.Scenarios {
+		onBrokers := slices.DeleteFunc(slices.Clone(s.Episodes), func(e result.EpisodeCount) bool { return e.Victim == scenarios.VictimConsumer })
+		if len(onBrokers) > 0 {
+			tables = append(tables, newEpisodeTable(s.Name, onBrokers))
+		}
+	}
+	return tables
+}
+
+func newEpisodeTable(scenario string, counts []result.EpisodeCount) episodeTable {
+	t := episodeTable{
+		Scenario: scenario, Combinations: len(counts),
+		Blows:  []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss, faults.Pause},
+		Queues: []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed},
+	}
+	slices.SortFunc(counts, func(a, b result.EpisodeCount) int {
+		return cmp.Or(cmp.Compare(a.Impairment, b.Impairment), cmp.Compare(a.Moment, b.Moment), cmp.Compare(a.Victim, b.Victim))
+	})
+	for i, e := range counts {
+		t.Times += e.Times
+		if i == 0 || e.Impairment != counts[i-1].Impairment || e.Moment != counts[i-1].Moment {
+			row := episodeRow{Impairment: cmp.Or(e.Impairment, "none"), Moment: e.Moment, Cells: make([]episodeCell, len(t.Blows)*len(t.Queues))}
+			t.Rows = append(t.Rows, row)
+		}
+		blow, queue := slices.Index(t.Blows, e.Blow), slices.Index(t.Queues, e.Queue)
+		if blow >= 0 && queue >= 0 { // a later release may have other parts
+			t.Rows[len(t.Rows)-1].Cells[blow*len(t.Queues)+queue].add(e)
+		}
+	}
+	return t
+}
+
+func (c *episodeCell) add(e result.EpisodeCount) {
+	if e.Victim == "" {
+		c.Victims = fmt.Sprint(e.Times)
+	} else {
+		c.Victims += strings.ToUpper(e.Victim[:1])
+	}
+	c.Details = strings.TrimSpace(fmt.Sprintf("%s\n%d × %s", c.Details, e.Times, e.Describe()))
+}

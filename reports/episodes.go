@@ -1,0 +1,116 @@
+package reports
+
+import (
+	"fmt"
+
+	"pestle/faults"
+	"pestle/history"
+	"pestle/internal/format"
+	"pestle/scenarios"
+)
+
+// Episode is what became of one episode of a plan. Times are in nanoseconds.
+type Episode struct {
+	Number int `json:"number"` // its position in the plan's episodes, from 1
+	scenarios.Episode
+	Began     int64 `json:"began"`     // when it began, counted from the history's first event; -1 if it never did
+	Ended     int64 `json:"ended"`     // when it ended; -1 if it never did
+	Struck    bool  `json:"struck"`    // whether its blow took effect
+	Messages  int   `json:"messages"`  // how many messages were then in its state; for an empty queue, how many were left
+	Recovered bool  `json:"recovered"` // whether the brokers served again
+	Recovery  int64 `json:"recovery"`  // the time from the end of its last fault until then, or until the run stopped waiting
+}
+
+// Tested reports whether the episode's blow met the state of the queue that it was drawn for.
+func (e Episode) Tested() bool { return e.Struck && (e.Messages == 0) == (e.Queue == faults.Empty) }
+
+// Episodes returns what the history shows of each episode of the plan.
+func (t *Tally) Episodes() []Episode { return t.episodes }
+
+func plannedEpisodes(plan scenarios.Plan) (list []Episode) {
+	for i, e := range plan.Episodes {
+		list = append(list, Episode{Number: i + 1, Episode: e, Began: faults.Never, Ended: faults.Never})
+	}
+	return list
+}
+
+func (t *Tally) observeEpisode(e *history.Event) {
+	if e.Ev != history.Note || e.Ref < 1 || e.Ref > len(t.episodes) {
+		return
+	}
+	x := &t.episodes[e.Ref-1]
+	if e.What == history.NoteEpisodeBegan {
+		x.Began = e.T - t.Origin
+	}
+	if end, ok := e.EpisodeEnd(); ok {
+		x.Ended = e.T - t.Origin
+		x.Struck, x.Messages = end.Struck, end.Messages
+		x.Recovered, x.Recovery = end.Recovered, end.Recovery
+	}
+}
+
+// episodeRow is one episode on a run's page.
+type episodeRow struct {
+	Number                    int
+	What, Began, Met, Recover string
+	Untested, Unrecovered     bool
+}
+
+func episodeRows(list []Episode) (rows []episodeRow) {
+	for _, e := range list {
+		row := episodeRow{Number: e.Number, What: e.Describe(), Met: e.describeMet(), Untested: !e.Tested()}
+		if e.Began != faults.Never {
+			row.Began = format.Span(e.Began)
+		}
+		switch {
+		case e.Ended == faults.Never:
+		case e.Recovered:
+			row.Recover = format.Span(e.Recovery)
+		default:
+			row.Recover, row.Unrecovered = "not within "+format.Span(e.Recovery), true
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+func (e Episode) describeMet() string {
+	count := format.Number(int64(e.Messages))
+	switch {
+	case e.Began == faults.Never:
+		return "it did not run"
+	case e.Ended == faults.Never:
+		return "the run ended first"
+	case !e.Struck:
+		return "its blow had no effect"
+	case e.Queue == faults.Empty && e.Messages == 0:
+		return "an empty queue"
+	case e.Queue == faults.Empty:
+		return count + " unfinished"
+	case e.Queue == faults.Publishing:
+		return count + " being published"
+	}
+	return count + " " + string(e.Queue)
+}
+
+// episodes returns the summary's line on the episodes, or "" if the plan has none.
+func (s *summary) episodes() string {
+	if len(s.run.Episodes) == 0 {
+		return ""
+	}
+	var tested int
+	var slowest int64
+	for _, e := range s.run.Episodes {
+		if e.Tested() {
+			tested++
+		}
+		if e.Recovered {
+			slowest = max(slowest, e.Recovery)
+		}
+	}
+	text := fmt.Sprintf("%d of %d met the messages that they were drawn for", tested, len(s.run.Episodes))
+	if slowest > 0 {
+		text += "; the slowest recovery took " + format.Span(slowest)
+	}
+	return labelled("episodes", text)
+}

@@ -1,0 +1,35 @@
+package reports
+
+import (
+	"testing"
+
+	"pestle/faults"
+	"pestle/history"
+	"pestle/scenarios"
+)
+
+func TestAnEpisodeCountsOnlyIfItsBlowMetItsState(t *testing.T) {
+	for _, c := range []struct {
+		queue        faults.Evidence
+		end          history.EpisodeEnd
+		tested       bool
+		met, recover string
+	}{
+		{faults.Held, history.EpisodeEnd{Struck: true, Messages: 4, Recovered: true, Recovery: 2e9}, true, "4 held", "2.00 s"},
+		{faults.Held, history.EpisodeEnd{Struck: true, Recovered: true, Recovery: 2e9}, false, "0 held", "2.00 s"},
+		{faults.Empty, history.EpisodeEnd{Struck: true, Recovery: 9e9}, true, "an empty queue", "not within 9.00 s"},
+		{faults.Empty, history.EpisodeEnd{Struck: true, Messages: 1, Recovered: true, Recovery: 2e9}, false, "1 unfinished", "2.00 s"},
+		{faults.Empty, history.EpisodeEnd{Recovery: 9e9}, false, "its blow had no effect", "not within 9.00 s"},
+	} {
+		c.end.Number = 1
+		plan := scenarios.Plan{Episodes: []scenarios.Episode{{Queue: c.queue, Blow: faults.Kill}, {Queue: c.queue, Blow: faults.Stop}}}
+		list := Count(plan, []history.Event{{Ev: history.Note, What: history.NoteEpisodeBegan, Ref: 1}, c.end.Note()}).Episodes()
+		rows := episodeRows(list)
+		if list[0].Tested() != c.tested {
+			t.Errorf("%s, %+v: tested is %t", c.queue, c.end, !c.tested)
+		}
+		if got, want := [3]string{rows[0].Met, rows[0].Recover, rows[1].Met}, [3]string{c.met, c.recover, "it did not run"}; got != want {
+			t.Errorf("%s, %+v: the page says %q, want %q", c.queue, c.end, got, want)
+		}
+	}
+}

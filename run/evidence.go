@@ -1,0 +1,170 @@
+package run
+
+import (
+	"slices"
+
+	"pestle/faults"
+)
+
+// This file decides whether the conditions of an episode's faults hold.
+
+const (
+	// rushMessages bounds the extra messages that a producer sends so that a blow meets a publish.
+	rushMessages = 150
+	// delayLeft is the part of its delay that a message must have left, so that a slow blow still meets it.
+	delayLeft = 2 * second
+	// replacementEvery is the pause between the status polls that look for a new leader.
+	replacementEvery = 200 * millisecond
+)
+
+// wait is the progress through a list of conditions.
+type wait struct {
+	done        int   // number of conditions that have held or timed out
+	begun       bool  // the wait for the next one has begun
+	since       int64 // when it began, on the clock of Machine.activeTime
+	sends, acks int64 // the ledger's counts at that time
+}
+
+// meetsAll reports whether each condition in turn has held or timed out. ending is the fault that ends
+// then, or nil if a step starts.
+func (m *Machine) meetsAll(conditions []faults.Condition, w *wait, ending *action) bool {
+	for w.done < len(conditions) {
+		c := conditions[w.done]
+		if !w.begun {
+			*w = wait{done: w.done, begun: true, since: m.activeTime(), sends: m.episodes.messages.Sends(), acks: m.episodes.messages.Acks()}
+			m.prepare(c.For)
+		}
+		if !m.holds(c, w, ending) && !m.timedOut(w.since, c.Within) {
+			return false
+		}
+		*w = wait{done: w.done + 1}
+	}
+	return true
+}
+
+// endsOnEvidence reports whether a fault has conditions for its end, and has met them.
+func (m *Machine) endsOnEvidence(a *action) bool {
+	return len(a.fault.Until) > 0 && m.meetsAll(a.fault.Until, &a.until, a)
+}
+
+// prepare makes the clients bring the messages into a state. The other states need a fault, or
+// occur all the time.
+func (m *Machine) prepare(state faults.Evidence) {
+	producers := slices.DeleteFunc(slices.Clone(m.processes), func(p *process) bool { return p.Role != faults.Producer })
+	switch state {
+	case faults.Empty:
+		m.tellForEpisode(producers, Effect{Kind: Hold})
+	case faults.Publishing:
+		m.tellForEpisode(producers, Effect{Kind: Rush, Count: rushMessages})
+	case faults.Held:
+		m.tellForEpisode(m.consumersOf(m.episodes.current.Channel), Effect{Kind: Hold})
+	}
+}
+
+func (m *Machine) tellForEpisode(clients []*process, e Effect) {
+	for _, p := range clients {
+		if p.ready && !p.asked {
+			e.Process = p.Name
+			m.do(e)
+			m.episodes.current.told = append(m.episodes.current.told, p)
+		}
+	}
+}
+
+// releaseClients returns the clients to their usual pace. A killed one starts with that pace.
+func (m *Machine) releaseClients() {
+	for _, p := range m.episodes.current.told {
+		if p.ready && !p.asked {
+			m.do(Effect{Kind: Release, Process: p.Name})
+		}
+	}
+	m.episodes.current.told = nil
+}
+
+// holds reports whether the run has the evidence of a condition.
+func (m *Machine) holds(c faults.Condition, w *wait, ending *action) bool {
+	e, ledger := &m.episodes.current, m.episodes.messages
+	onBroker := func(a *action) bool { return a.on.Role == faults.Broker }
+	switch c.For {
+	case faults.Empty:
+		told := m.activeTime() >= w.since+5*evidenceEvery // a producer may have started a message before it read the command
+		return told && ledger.Unfinished() == 0
+	case faults.Publishing:
+		return ledger.Sends() >= w.sends+c.Count || m.activeTime() > w.since && ledger.Publishing(m.now) >= c.Count
+	case faults.Waiting, faults.Held, faults.Delayed:
+		return m.messagesIn(c.For, m.now+delayLeft) >= c.Count
+	case faults.Sends:
+		if e.impairedAt == 0 {
+			w.sends = ledger.Sends()
+		}
+		return ledger.Sends() >= w.sends+c.Count
+	case faults.Acks:
+		return ledger.Acks() >= w.acks+c.Count
+	case faults.Replaced:
+		return ledger.Acks() > w.acks && m.hasHealthyLeader()
+	case faults.Struck:
+		return m.hasStruck()
+	case faults.Healed:
+		return !slices.ContainsFunc(m.actions, onBroker)
+	case faults.Restarted:
+		return !m.hasBlowsLeft() && m.blowsHaveEnded()
+	case faults.Started:
+		return m.hasStruck() && m.blowsHaveEnded() && !slices.ContainsFunc(e.blows, isStarting)
+	case faults.TakenOver:
+		return ending == nil || ledger.Held(e.Channel, ending.on.Name) == 0
+	}
+	return true
+}
+
+// messagesIn returns the number of messages in a state. A delayed one must be due after the given time.
+func (m *Machine) messagesIn(state faults.Evidence, dueAfter int64) (n int64) {
+	e, ledger := &m.episodes.current, m.episodes.messages
+	switch state {
+	case faults.Empty:
+		return ledger.Unfinished()
+	case faults.Waiting:
+		return ledger.Waiting(e.Channel, e.began)
+	case faults.Delayed:
+		return ledger.Delayed(dueAfter)
+	case faults.Held:
+		for _, p := range m.consumersOf(e.Channel) {
+			n += ledger.Held(e.Channel, p.Name)
+		}
+	}
+	return n
+}
+
+// hasHealthyLeader reports whether the latest status poll has named a leader that is under no fault.
+func (m *Machine) hasHealthyLeader() bool {
+	if m.now >= m.nextPoll+replacementEvery {
+		m.pollStatus()
+	}
+	leader := m.process(m.episodes.leader)
+	return leader != nil && !m.underFault(leader)
+}
+
+// hasStruck reports whether the episode's blow is in force, or none will come.
+func (m *Machine) hasStruck() bool {
+	blows := m.episodes.current.blows
+	return len(blows) > 0 && m.areInForce(blows) || len(blows) == 0 && !m.hasBlowsLeft()
+}
+
+// hasBlowsLeft reports whether a step of the episode in progress has yet to hit a broker.
+func (m *Machine) hasBlowsLeft() bool {
+	for _, s := range m.episodes.steps {
+		if len(s.faults) == 0 {
+			return m.scheduler.Pending(s.at)
+		}
+		if s.faults[0].OnBroker() {
+			return true
+		}
+	}
+	return false
+}
+
+func (m *Machine) blowsHaveEnded() bool {
+	return !slices.ContainsFunc(m.episodes.current.blows, func(a *action) bool { return slices.Contains(m.actions, a) })
+}
+
+// isStarting reports whether the target of a fault runs, and is not ready yet.
+func isStarting(a *action) bool { return a.on.running && !a.on.ready }

@@ -1,0 +1,197 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/internal/form"
+)
+
+// Episode names the parts of one episode of a plan. An episode brings messages into a state, may impair
+// the brokers, strikes them, and waits until they serve again. The plan's faults with the episode's
+// number carry that out.
+type Episode struct {
+	Queue      faults.Evidence `json:"queue"`                // The state of the messages: empty, publishing, waiting, held or delayed.
+	Impairment string          `json:"impairment,omitempty"` // failing-writes, failing-syncs, slow-disk, partition or lagging-replica; omitted for none.
+	Blow       faults.Kind     `json:"blow"`                 // kill, stop, power-loss or pause.
+	Moment     string          `json:"moment,omitempty"`     // during, restart-inside, after or in-recovery; omitted for one blow without an impairment.
+	Victim     string          `json:"victim,omitempty"`     // leader, follower, one, majority, all or consumer; omitted for a single broker.
+	Channel    string          `json:"channel,omitempty"`    // The channel whose messages wait or are held.
+}
+
+// The values of Episode.Impairment.
+const (
+	failingWrites  = "failing-writes"
+	failingSyncs   = "failing-syncs"
+	slowDisk       = "slow-disk"
+	partitioned    = "partition"
+	laggingReplica = "lagging-replica"
+)
+
+// The values of Episode.Moment.
+const (
+	during        = "during"         // the blow ends the impairment
+	restartInside = "restart-inside" // the victims restart while they are still impaired
+	justAfter     = "after"
+	inRecovery    = "in-recovery" // a second blow meets the recovery from the first
+)
+
+// The values of Episode.Victim.
+const (
+	victimLeader   = "leader"
+	victimFollower = "follower"
+	victimOne      = "one" // any broker, if none is seen to lead
+	victimMajority = "majority"
+	victimAll      = "all"
+
+	// VictimConsumer is the Episode.Victim of an episode that strikes no broker.
+	VictimConsumer = "consumer"
+)
+
+func queueStates() []faults.Evidence {
+	return []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed}
+}
+
+func impairments() []string {
+	return []string{"", failingWrites, failingSyncs, slowDisk, partitioned, laggingReplica}
+}
+
+func blows() []faults.Kind {
+	return []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss, faults.Pause}
+}
+
+func moments() []string { return []string{"", during, restartInside, justAfter, inRecovery} }
+
+func victims() []string {
+	return []string{"", victimLeader, victimFollower, victimOne, victimMajority, victimAll, VictimConsumer}
+}
+
+// parts returns the queue, the impairment, the blow, the moment and the victim.
+func (e Episode) parts() [5]string {
+	return [5]string{string(e.Queue), e.Impairment, string(e.Blow), e.Moment, e.Victim}
+}
+
+// partNames lists every value that a part of an episode can have, except "".
+func partNames() (names []string) {
+	for _, state := range queueStates() {
+		names = append(names, string(state))
+	}
+	for _, kind := range blows() {
+		names = append(names, string(kind))
+	}
+	return without(slices.Concat(names, impairments(), moments(), victims()), "")
+}
+
+// Describe returns a phrase such as "a kill of the leader during a partition, with waiting messages".
+func (e Episode) Describe() string {
+	blow := map[faults.Kind]string{faults.Kill: "a kill", faults.Stop: "a graceful stop", faults.PowerLoss: "a power loss", faults.Pause: "a pause"}[e.Blow]
+	victim := map[string]string{
+		victimLeader: " of the leader", victimFollower: " of a follower", victimOne: " of one broker",
+		victimMajority: " of a majority", victimAll: " of all brokers", VictimConsumer: " of a consumer",
+	}[e.Victim]
+	impairment := map[string]string{
+		failingWrites: "failing writes", failingSyncs: "failing syncs", slowDisk: "slow disk operations",
+		partitioned: "a partition", laggingReplica: "a replica's lag",
+	}[e.Impairment]
+	phrase := blow + victim
+	switch {
+	case e.Moment == justAfter:
+		phrase += " just after " + impairment
+	case e.Moment == restartInside:
+		phrase += " and the restart during " + impairment
+	case impairment != "":
+		phrase += " during " + impairment
+	}
+	if e.Moment == inRecovery {
+		phrase += " and again in the recovery"
+	}
+	switch e.Queue {
+	case faults.Empty:
+		return phrase + ", with an empty queue"
+	case faults.Publishing:
+		return phrase + ", with messages being published"
+	}
+	return phrase + ", with " + string(e.Queue) + " messages"
+}
+
+// validateEpisodes checks the episodes of a plan, and the faults' references to them.
+func (p Plan) validateEpisodes() error {
+	if len(p.Episodes) > faults.MaxFaults {
+		return fmt.Errorf("there are %d episodes; a plan can have at most %d", len(p.Episodes), faults.MaxFaults)
+	}
+	for i, e := range p.Episodes {
+		known := slices.Contains(queueStates(), e.Queue) && slices.Contains(impairments(), e.Impairment) &&
+			slices.Contains(blows(), e.Blow) && slices.Contains(moments(), e.Moment) && slices.Contains(victims(), e.Victim)
+		if !known {
+			return fmt.Errorf("episode %d has the parts %.40q, of which one is unknown or in the wrong key; allowed: %s", i+1, e.parts(), strings.Join(partNames(), ", "))
+		}
+	}
+	var last faults.Fault
+	for _, f := range p.Faults {
+		if f.Episode > len(p.Episodes) {
+			return fmt.Errorf("fault %d belongs to episode %d, but the plan has %s", f.Ref, f.Episode, counted(int64(len(p.Episodes)), "episode"))
+		}
+		if !f.IsStep() {
+			continue
+		}
+		beginsEpisode := last.Episode != 0 && f.Episode != last.Episode
+		if f.Episode < last.Episode || f.Anchor.At < last.Anchor.At || beginsEpisode && f.Anchor.At <= last.Anchor.At+1 {
+			return fmt.Errorf("fault %d of episode %d does not come after fault %d of episode %d; the steps of the episodes must be in order", f.Ref, f.Episode, last.Ref, last.Episode)
+		}
+		last = f
+	}
+	return nil
+}
+
+// describeConditions returns a phrase for the conditions of a fault, such as "5 waiting (within 3s)".
+func describeConditions(list []faults.Condition) string {
+	var phrases []string
+	for _, c := range list {
+		phrase := fmt.Sprintf("%s (within %s)", c.For, form.FormatDuration(c.Within))
+		if c.Count > 0 {
+			phrase = fmt.Sprint(c.Count, " ", phrase)
+		}
+		phrases = append(phrases, phrase)
+	}
+	return strings.Join(phrases, " and ")
+}
+
+// ExpectedChaos returns about how long the chaos phase lasts, in ns. The plan's clock stops during episodes.
+func (p Plan) ExpectedChaos() int64 {
+	length := p.Phases.Chaos
+	for i, f := range p.Faults {
+		isFirstOfStep := f.IsStep() && (i == 0 || p.Faults[i-1].Anchor.At != f.Anchor.At)
+		spec, _ := faults.Find(f.Kind)
+		if !isFirstOfStep || !f.OnBroker() {
+			continue
+		}
+		if len(f.Until) == 0 {
+			length += f.For
+		}
+		if spec.Class == faults.OfProcess {
+			length += p.Target.TypicalRecovery()
+		}
+	}
+	return length
+}
+
+// faultsInOrder returns the plan's faults with those of each episode in their place in time. Their
+// numbers come after those of the other faults.
+func (p Plan) faultsInOrder() (ordered []faults.Fault) {
+	steps := slices.DeleteFunc(slices.Clone(p.Faults), func(f faults.Fault) bool { return f.Episode == 0 })
+	for _, f := range p.Faults {
+		if f.Episode != 0 {
+			continue
+		}
+		waitsForEvent := f.Anchor.After != nil && f.Anchor.After.Fault == 0
+		for len(steps) > 0 && (waitsForEvent || steps[0].Anchor.At < f.Anchor.At) {
+			ordered, steps = append(ordered, steps[0]), steps[1:]
+		}
+		ordered = append(ordered, f)
+	}
+	return append(ordered, steps...)
+}

@@ -1,0 +1,190 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pestle/faults"
+	"pestle/internal/form"
+	"pestle/systems/target"
+)
+
+// This file handles the key episodes, and gives the episodes their place in a plan.
+
+const (
+	episodesKey = "episodes"
+	maxEpisodes = 50 // keeps a plan for the largest cluster within faults.MaxFaults
+
+	// furtherEpisodesFor is about the time that "faults: hazards" spends on the recoveries from the
+	// episodes that no hazard needs.
+	furtherEpisodesFor = 40 * second
+	fewestFurther      = 4
+)
+
+func episodeKeys() []form.Key {
+	return []form.Key{{
+		Path: episodesKey, Shape: form.Number, Lo: 0, Hi: maxEpisodes,
+		About: "The number of episodes that a seed draws in addition to those that test the hazards. With faults: hazards, the default is 20, or fewer for a system that restarts slowly. A scenario that lists its faults has episodes only with this key. They then run before its groups, and leave out what the seed's settings are documented not to survive.",
+	}}
+}
+
+func omittedPartsKey(list string) form.Key {
+	return form.Key{
+		Path: list + "[]." + episodesKey, Shape: form.Slugs, Hi: maxOmissions,
+		About: "The parts that no episode has while the trigger is left out, such as partition or slow-disk.",
+	}
+}
+
+// hasEpisodes reports whether the scenario's plans have episodes. Faults from the command line
+// replace those of a file's key episodes too.
+func (s Scenario) hasEpisodes() bool {
+	replaced := s.fromCommandLine("faults") && !s.fromCommandLine(episodesKey)
+	return s.hasHazardFaults() || s.hasKey(episodesKey) && !replaced
+}
+
+// checkEpisodes returns an error if the scenario asks for episodes that it cannot have.
+func (s Scenario) checkEpisodes() error {
+	switch {
+	case !s.hasEpisodes() || s.hasHazardFaults():
+		return nil
+	case s.isStandard() || s.SweepsFiles():
+		return s.contradiction(episodesKey, "needs a list of faults or faults: hazards, not faults: %s; remove it", s.file.Text("faults"))
+	}
+	if why := s.whyNoEpisodes(); why != "" {
+		return s.contradiction(episodesKey, "is set, %s", why)
+	}
+	return nil
+}
+
+// whyNoEpisodes returns a clause that says why the scenario cannot have episodes and what to do, or "".
+func (s Scenario) whyNoEpisodes() string {
+	switch {
+	case !testsBroker(s.Target, s.most):
+		return "which tests a broker; to test the application, write faults: standard"
+	case s.Target.Address != "":
+		return "but the broker at target.address gets no faults; list the broker under target.running instead"
+	case s.most.ConsumeAfterChaos:
+		return "which needs consumers during the faults; remove workload.consume"
+	}
+	return ""
+}
+
+// withOmittedParts returns the scenario with the parts of episodes that its omissions leave out.
+func (s Scenario) withOmittedParts() (Scenario, error) {
+	for _, list := range []string{omitsKey, avoidableKey} {
+		for i := range s.file.Count(list) {
+			at := form.Join(list, strconv.Itoa(i))
+			parts := s.file.List(at+"."+episodesKey, nil)
+			if wrong := without(parts, partNames()...); len(wrong) > 0 {
+				return s, s.contradiction(at+"."+episodesKey, "include %q%s allowed: %s", wrong[0], form.OrSemicolon(form.DidYouMean(wrong[0], partNames())), strings.Join(partNames(), ", "))
+			}
+			if slices.ContainsFunc(s.knownOmissions, func(o Omission) bool { return o.Name == s.file.Text(at+".name") }) {
+				s.omittedParts = append(s.omittedParts, parts...)
+			}
+		}
+	}
+	return s, nil
+}
+
+// crashLine returns a line for the fault without which the episodes test little. A broker that loses
+// messages in any kill is stopped instead.
+func (s Scenario) crashLine() faultLine {
+	f := faultLine{kind: string(faults.Kill), target: anyBroker, chance: 1000}
+	if s.Target.WhyFragile(target.FragileKill) != "" {
+		f.kind = string(faults.Stop)
+	}
+	return f
+}
+
+func (s Scenario) furtherEpisodes() int {
+	if s.hasKey(episodesKey) {
+		return int(s.file.Number(episodesKey))
+	}
+	return max(fewestFurther, int(furtherEpisodesFor/s.Target.TypicalRecovery()))
+}
+
+// addEpisodes extends the chaos phase by the episodes that strike the brokers. It returns the writer
+// that has their faults, or nil if the plan has no episodes.
+func (s Scenario) addEpisodes(seed uint64, p *Plan) *stepWriter {
+	if !s.hasEpisodes() || len(p.Workload.durableChannels()) == 0 {
+		return nil
+	}
+	groups := episodeGroups()
+	if s.hasHazardFaults() {
+		groups = p.Groups
+		s.delayMessages(p)
+	}
+	w := &stepWriter{
+		space: s.episodeSpace(p.Workload, groups), plan: p, at: p.Phases.Chaos + faults.Clearance,
+		traces: filePointsRunIn(s.selectedWorld(), s.Target) == nil,
+	}
+	channel := p.Workload.channelFor(heldChannel, slices.MinFunc)
+	for i, e := range w.space.draw(seed, s.furtherEpisodes()) {
+		if e.Queue != faults.Empty && e.Queue != faults.Delayed {
+			e.Channel = channel
+		}
+		w.write(e, stream(seed, []string{episodesKey, strconv.Itoa(i)}, "details"))
+	}
+	p.Phases.Chaos = w.at + faults.Clearance
+	return w
+}
+
+// addHandover ends the faults of a plan with the episode that kills a consumer. No restart of a broker
+// follows, which would bring back what that consumer held.
+func (s Scenario) addHandover(w *stepWriter, p *Plan) {
+	if w == nil {
+		return
+	}
+	if !slices.Contains(s.omittedParts, VictimConsumer) {
+		w.at = p.Phases.Chaos + faults.Clearance
+		w.writeHandover(p.Workload.channelFor(handoverChannel, slices.MaxFunc), s.hasHazardFaults())
+		p.Phases.Chaos = w.at + faults.Clearance
+	}
+	p.Faults = appendFaults(p.Faults, w.faults)
+	if s.hasHazardFaults() {
+		s.addQuietWindow(&p.Phases)
+	}
+}
+
+// channelFor returns the named channel if the workload has it, and otherwise the one that has the
+// fewest or the most consumers.
+func (w Workload) channelFor(name string, choose func([]string, func(a, b string) int) string) string {
+	channels := w.durableChannels()
+	if slices.Contains(channels, name) {
+		return name
+	}
+	return choose(channels, func(a, b string) int { return cmp.Compare(len(w.consumersOf(a)), len(w.consumersOf(b))) })
+}
+
+// delayMessages makes a workload of "faults: hazards" defer some messages and requeue some with a delay,
+// as far as the system and its client can. The drain must have time for that.
+func (s Scenario) delayMessages(p *Plan) {
+	const sharePermille, shortest, longest = 100, 2 * second, 5 * second
+	// Only a system file says what a client program can do.
+	mayLackDelays := s.most.Client == target.ByCommand && s.Target.Description == nil
+	losesDelayed := s.Target.WhyFragile(target.FragileKill) != "" || s.Target.WhyFragile(target.FragileDelay) != ""
+	if mayLackDelays || losesDelayed {
+		return
+	}
+	delayed := p.Workload
+	delayed.Producers, delayed.Consumers = slices.Clone(delayed.Producers), slices.Clone(delayed.Consumers)
+	defers := s.supports(target.Defer) && !s.hasKey("workload.defer")
+	for i := range delayed.Producers {
+		if x := &delayed.Producers[i]; defers && x.DeferPermille == 0 {
+			x.DeferPermille, x.DeferMin, x.DeferMax = sharePermille, shortest, longest
+		}
+	}
+	requeues := s.supports(target.Requeue, target.RequeueDelay) && (s.most.Client == "" || s.most.Client == target.ByCommand)
+	for i := range delayed.Consumers {
+		if c := &delayed.Consumers[i]; requeues && c.Channel == heldChannel && c.RequeuePermille == 0 {
+			c.RequeuePermille, c.RequeueDelay = sharePermille, shortest
+		}
+	}
+	if delayed.longestSend()+delayed.maxMessageDelay() <= p.Phases.DrainWithin {
+		p.Workload = delayed
+	}
+}

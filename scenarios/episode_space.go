@@ -1,0 +1,206 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"slices"
+	"strings"
+
+	"pestle/faults"
+	"pestle/systems/target"
+)
+
+// This file lists the episodes that a plan can have. It leaves out what makes no sense, what the world
+// cannot inject, what the system does not promise to survive, and what the scenario omits.
+
+// The fault groups of "faults: hazards".
+const failoverGroup, crashGroup, diskGroup = "failover", "crash", "disk"
+
+func episodeGroups() []string { return []string{failoverGroup, crashGroup, diskGroup} }
+
+// episodeSpace holds what decides whether a plan can have an episode.
+type episodeSpace struct {
+	target   Target
+	injects  []faults.Kind // The kinds of fault that can hit the brokers.
+	delays   bool          // The workload delays messages.
+	leftOut  []string      // The parts that the scenario omits or avoids.
+	groups   []string      // The groups of episodes that the seed runs.
+	thorough bool          // The scenario has "faults: hazards", which also strikes a broker whose settings are unsafe.
+}
+
+// episodeSpace returns the space of a plan with this workload, in the selected world.
+func (s Scenario) episodeSpace(w Workload, groups []string) episodeSpace {
+	x := episodeSpace{target: s.Target, leftOut: s.omittedParts, groups: groups, thorough: s.hasHazardFaults()}
+	x.delays = w.delaysMessages() && !x.isFragile(target.FragileDelay)
+	kinds := append(blows(), faults.DiskWriteShort, faults.DiskFull, faults.FsyncError, faults.DiskSlow, faults.Partition)
+	x.injects = slices.DeleteFunc(kinds, func(kind faults.Kind) bool { return !s.canHitBrokers(kind) })
+	return x
+}
+
+// canHitBrokers reports whether a kind of fault can hit every broker in the selected world.
+func (s Scenario) canHitBrokers(kind faults.Kind) bool {
+	world := s.selectedWorld()
+	lacksRoot := !faults.BySignal(kind) && s.lacksRootIn(world)
+	lacksCommand := externalRefusal(s.Target, faults.Fault{Kind: kind, Target: faults.Leader}) != ""
+	return !lacksRoot && !lacksCommand && whyNotInjected(world, s.Target, s.permitsHolder(), kind) == ""
+}
+
+func (x episodeSpace) has(c target.Capability) bool {
+	_, refused := x.target.Refuses("", c)
+	return !refused
+}
+
+// seesLeader reports whether a fault can name the leader of a cluster.
+func (x episodeSpace) seesLeader() bool { return clustered(x.target) && x.has(target.Leader) }
+
+func (x episodeSpace) isFragile(f target.Fragility) bool { return x.target.WhyFragile(f) != "" }
+
+// reliesOnReplicas reports whether the system survives the power loss of only one broker.
+func (x episodeSpace) reliesOnReplicas() bool { return whyNoBlackout(x.target) != "" }
+
+// list returns the episodes of the space. Their channels are not set.
+func (x episodeSpace) list() (all []Episode) {
+	impairing := slices.DeleteFunc(impairments(), func(impairment string) bool { return !x.allowsImpairment(impairment) })
+	striking := slices.DeleteFunc(blows(), func(blow faults.Kind) bool { return !x.allowsBlow(blow) })
+	struck, reliesOnReplicas := x.victims(), x.reliesOnReplicas()
+	for _, queue := range queueStates() {
+		for _, impairment := range impairing {
+			for _, blow := range striking {
+				for _, moment := range moments() {
+					for _, victim := range struck {
+						all = append(all, Episode{Queue: queue, Impairment: impairment, Blow: blow, Moment: moment, Victim: victim})
+					}
+				}
+			}
+		}
+	}
+	return slices.DeleteFunc(all, func(e Episode) bool {
+		overtaxesReplicas := reliesOnReplicas && e.Blow == faults.PowerLoss && !e.sparesOtherReplicas()
+		lacksDelays := e.Queue == faults.Delayed && !x.delays
+		return !e.makesSense() || overtaxesReplicas || lacksDelays || !x.selects(e)
+	})
+}
+
+func (x episodeSpace) victims() []string {
+	switch n := x.target.Size(); {
+	case n == 1:
+		return []string{""}
+	case !x.seesLeader():
+		return []string{victimOne, victimAll}
+	case majority(n) == n:
+		return []string{victimLeader, victimFollower, victimAll}
+	}
+	return []string{victimLeader, victimFollower, victimMajority, victimAll}
+}
+
+func (x episodeSpace) allowsBlow(blow faults.Kind) bool {
+	_, unsynced := x.target.CannotSync()
+	losesInKill := x.isFragile(target.FragileKill) || !x.thorough && lossyIn(x.target, target.BrokerEnded) != ""
+	losesInPowerLoss := losesInKill || unsynced || !x.thorough && lossyIn(x.target, target.PowerWasLost) != ""
+	switch {
+	case blow == faults.Kill && losesInKill, blow == faults.PowerLoss && losesInPowerLoss:
+		return false
+	case blow == faults.Stop && x.isFragile(target.FragileStop):
+		return false
+	}
+	return slices.Contains(x.injects, blow)
+}
+
+func (x episodeSpace) allowsImpairment(impairment string) bool {
+	survivesExit := x.allowsBlow(faults.Kill) // a broker may exit at a disk error
+	switch impairment {
+	case failingWrites:
+		return survivesExit && !x.isFragile(target.FragileWrite) && slices.Contains(x.injects, faults.DiskWriteShort)
+	case failingSyncs:
+		promisesSyncs := x.allowsBlow(faults.PowerLoss) && !x.reliesOnReplicas() && !x.isFragile(target.FragileSync)
+		return promisesSyncs && slices.Contains(x.injects, faults.FsyncError)
+	case slowDisk:
+		return slices.Contains(x.injects, faults.DiskSlow)
+	case partitioned:
+		return clustered(x.target) && x.has(target.PeerLinks) && slices.Contains(x.injects, faults.Partition)
+	case laggingReplica:
+		return x.seesLeader() && x.allowsImpairment(partitioned)
+	}
+	return true
+}
+
+// usableGroups lists the groups of the space that have an episode.
+func (x episodeSpace) usableGroups() []string {
+	all := x.list()
+	return slices.DeleteFunc(slices.Clone(x.groups), func(group string) bool {
+		return !slices.ContainsFunc(all, func(e Episode) bool { return e.group() == group })
+	})
+}
+
+// needsRoot reports whether the process world can test a hazard of the space only as root.
+func (x episodeSpace) needsRoot() bool {
+	return x.allowsBlow(faults.PowerLoss) || x.allowsImpairment(failingWrites) || x.allowsImpairment(partitioned)
+}
+
+// selects reports whether the scenario's keys leave an episode in.
+func (x episodeSpace) selects(e Episode) bool {
+	parts := e.parts()
+	isLeftOut := slices.ContainsFunc(parts[:], func(part string) bool { return slices.Contains(x.leftOut, part) })
+	return !isLeftOut && slices.Contains(x.groups, e.group())
+}
+
+// makesSense reports whether the parts of an episode fit together.
+func (e Episode) makesSense() bool {
+	needsImpairment := e.Moment == during || e.Moment == restartInside || e.Moment == justAfter
+	needsRestart := e.Moment == restartInside || e.Moment == inRecovery || e.hasDiskErrors()
+	switch {
+	case e.Impairment == "" && needsImpairment, e.Impairment != "" && e.Moment == "":
+		return false
+	case e.Blow == faults.Pause && (needsRestart || e.Queue == faults.Empty):
+		return false
+	case e.Queue == faults.Empty: // without messages, only a restart meets an impairment
+		return e.Impairment == "" || e.Moment == restartInside && e.Impairment != laggingReplica
+	}
+	return true
+}
+
+func (e Episode) hasDiskErrors() bool {
+	return e.Impairment == failingWrites || e.Impairment == failingSyncs
+}
+
+func (e Episode) cutsLinks() bool {
+	return e.Impairment == partitioned || e.Impairment == laggingReplica
+}
+
+func (e Episode) hitsOneOfSeveral() bool {
+	return e.Victim == victimLeader || e.Victim == victimFollower || e.Victim == victimOne
+}
+
+// sparesOtherReplicas reports whether the episode has one victim, and leaves the others up to date.
+func (e Episode) sparesOtherReplicas() bool { return e.hitsOneOfSeveral() && !e.cutsLinks() }
+
+// group returns the fault group of "faults: hazards" that an episode belongs to.
+func (e Episode) group() string {
+	switch {
+	case e.Blow == faults.PowerLoss || e.Impairment != "" && !e.cutsLinks():
+		return diskGroup
+	case e.cutsLinks() || e.hitsOneOfSeveral():
+		return failoverGroup
+	}
+	return crashGroup
+}
+
+// delaysMessages reports whether the workload defers any publish, or requeues with a delay.
+func (w Workload) delaysMessages() bool {
+	return slices.ContainsFunc(w.Producers, func(p Producer) bool { return p.DeferPermille > 0 }) ||
+		slices.ContainsFunc(w.Consumers, func(c Consumer) bool { return c.RequeuePermille > 0 && c.RequeueDelay >= millisecond })
+}
+
+// durableChannels lists the channels that keep their messages while no consumer is connected.
+func (w Workload) durableChannels() []string {
+	return slices.DeleteFunc(w.channels(), func(channel string) bool { return strings.HasSuffix(channel, Ephemeral) })
+}
+
+func (w Workload) consumersOf(channel string) (names []string) {
+	for _, c := range w.Consumers {
+		if c.Channel == channel {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}

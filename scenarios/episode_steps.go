@@ -1,0 +1,337 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"cmp"
+	"slices"
+
+	"pestle/faults"
+	"pestle/history/random"
+	"pestle/systems/target"
+)
+
+// This file writes the faults of an episode.
+
+const (
+	// stepGap separates the start times of two steps. The plan's clock stops at each.
+	stepGap = millisecond
+
+	// enoughMessages is the number of messages that a state, or an impairment, must meet.
+	enoughMessages = 4
+	// briefWithin bounds a wait for sends that a broker may refuse or leave unanswered.
+	briefWithin = 1500 * millisecond
+	// stepWithin bounds a wait for Pestle's own steps, which are slow only on a busy machine.
+	stepWithin = 2 * 60 * second
+
+	// longestIsolation ends a partition before TCP's backoff becomes long. The elections of all
+	// built-in systems are shorter.
+	longestIsolation = 25 * second
+	// longestSession is the time after which a system without leases has noticed a dead consumer.
+	longestSession = 6 * second
+	// slowestStart is added to a long outage, because the checker adds a broker's slowest start to the bound.
+	slowestStart = 8 * second
+)
+
+// stepWriter writes the faults of the episodes, one episode after another.
+type stepWriter struct {
+	space  episodeSpace
+	plan   *Plan
+	traces bool // A fault can wait for a file operation.
+
+	at     int64 // The start time of the next step.
+	faults []faults.Fault
+
+	drawnEpisode                    // The episode that is being written.
+	random       *random.Stream     // Its random numbers.
+	pending      []faults.Condition // What its next step awaits.
+}
+
+func when(evidence faults.Evidence, count, within int64) faults.Condition {
+	return faults.Condition{For: evidence, Count: count, Within: within}
+}
+
+func (w *stepWriter) await(conditions ...faults.Condition) {
+	w.pending = append(w.pending, conditions...)
+}
+
+// add writes a step that gives one fault to each target.
+func (w *stepWriter) add(f faults.Fault, targets ...string) {
+	f.Episode, f.Overlap, f.Anchor = len(w.plan.Episodes), true, faults.Anchor{At: w.at}
+	f.Await, w.pending = w.pending, nil
+	f.Maybe = f.Maybe || !w.needed
+	for _, name := range targets {
+		f.Target = name
+		w.faults = append(w.faults, f)
+	}
+	w.at += stepGap
+}
+
+func (w *stepWriter) begin(e drawnEpisode, r *random.Stream) {
+	w.drawnEpisode, w.random = e, r
+	w.plan.Episodes = append(w.plan.Episodes, e.Episode)
+}
+
+// write adds an episode that strikes the brokers.
+func (w *stepWriter) write(e drawnEpisode, r *random.Stream) {
+	w.begin(e, r)
+	victims := w.drawVictims()
+	w.prepareQueue()
+	w.impair(victims)
+	switch w.Queue { // these states do not last
+	case faults.Publishing:
+		w.await(when(faults.Publishing, 2, briefWithin))
+	case faults.Delayed:
+		w.await(when(faults.Delayed, 1, briefWithin))
+	}
+	w.strike(victims)
+	if w.Queue == faults.Held && w.Blow != faults.Pause { // the consumers must never finish what they hold
+		w.removeConsumers()
+	}
+	switch {
+	case w.Moment == inRecovery:
+		w.strikeInRecovery(victims)
+	case w.Moment == restartInside && w.hasDiskErrors(): // a broker may need one restart on the healed disk
+		w.await(when(faults.Healed, 0, stepWithin), when(faults.Acks, enoughMessages, briefWithin))
+		w.add(faults.Fault{Kind: faults.Kill, For: w.downtime(), Maybe: true}, victims...)
+	}
+}
+
+// drawVictims returns the targets of the blow. A lagging replica is the first follower, so the majority
+// is the brokers that are up to date.
+func (w *stepWriter) drawVictims() []string {
+	t := w.space.target
+	brokers, roles := brokersOf(t), selectors(t, false)
+	switch w.Victim {
+	case victimLeader:
+		return roles[:1]
+	case victimFollower:
+		if w.Impairment == laggingReplica {
+			return roles[1:2]
+		}
+		return []string{pick(w.random, roles[1:])}
+	case victimOne:
+		return []string{BrokerName(cmp.Or(w.broker, 1+int(w.random.Below(int64(t.Size())))))}
+	case victimMajority:
+		if w.Impairment == laggingReplica {
+			return slices.Delete(roles, 1, 2)[:majority(t.Size())]
+		}
+		return drawSubset(w.random, roles, majority(t.Size()))
+	}
+	return brokers
+}
+
+// stateWithin bounds the wait for a number of new messages.
+func (w *stepWriter) stateWithin() int64 {
+	return min(w.plan.Phases.Recovery+enoughMessages*w.plan.Workload.Producers[0].Interval, stepWithin)
+}
+
+func (w *stepWriter) prepareQueue() {
+	load := w.plan.Workload
+	if w.Queue == faults.Waiting || w.Queue == faults.Publishing { // a consumer would finish what the blow is to lose
+		w.removeConsumers()
+	}
+	if w.needed && w.Impairment == partitioned && !w.space.thorough {
+		w.spreadProducers()
+	}
+	switch w.Queue {
+	case faults.Empty:
+		w.await(when(faults.Empty, 0, min(load.maxMessageDelay()+briefWithin, longestIsolation)))
+	case faults.Waiting:
+		w.await(when(faults.Waiting, enoughMessages, w.stateWithin()))
+	case faults.Held:
+		w.await(when(faults.Held, w.mostHeld(), w.stateWithin()))
+	case faults.Delayed:
+		w.await(when(faults.Delayed, 1, w.stateWithin()))
+	}
+}
+
+// mostHeld returns the number of messages that the consumers of the episode's channel are to hold.
+func (w *stepWriter) mostHeld() int64 {
+	most := int64(enoughMessages)
+	for _, c := range w.plan.Workload.Consumers {
+		if c.Channel == w.Channel {
+			most = min(most, int64(c.InFlight))
+		}
+	}
+	return most
+}
+
+// removeConsumers keeps the consumers of the episode's channel away until the brokers are started again.
+func (w *stepWriter) removeConsumers() {
+	until := []faults.Condition{when(faults.Restarted, 0, stepWithin)}
+	w.add(faults.Fault{Kind: faults.Kill, For: stepWithin, Until: until, Maybe: true}, w.plan.Workload.consumersOf(w.Channel)...)
+}
+
+// spreadProducers restarts the producers. That returns each to a broker of its own, so that the leader has one.
+func (w *stepWriter) spreadProducers() {
+	var names []string
+	for _, p := range w.plan.Workload.Producers {
+		names = append(names, p.Name)
+	}
+	w.add(faults.Fault{Kind: faults.Stop, Maybe: true}, names...)
+	w.await(when(faults.Acks, int64(2*enoughMessages*len(names)), w.stateWithin()))
+}
+
+// impair adds the impairment, and makes the blow wait until it has done its work.
+func (w *stepWriter) impair(victims []string) {
+	if w.Impairment == "" {
+		return
+	}
+	f, targets, met := w.impairment(victims)
+	switch w.Moment {
+	case justAfter:
+		f.Until = met
+	case restartInside:
+		startWithin := min(w.space.target.TypicalRecovery(), longestIsolation/2)
+		f.Until = []faults.Condition{when(faults.Struck, 0, stepWithin), when(faults.Started, 0, startWithin), when(faults.Sends, enoughMessages, briefWithin/2)}
+	default:
+		f.Until = []faults.Condition{when(faults.Struck, 0, stepWithin)}
+	}
+	w.add(f, targets...)
+	switch {
+	case w.Moment == justAfter:
+		w.await(when(faults.Healed, 0, stepWithin), when(faults.Acks, enoughMessages, briefWithin))
+	case w.Queue != faults.Empty:
+		w.await(met...)
+	}
+}
+
+// impairment returns the impairment's fault, its targets, and the evidence that it has done its work.
+func (w *stepWriter) impairment(victims []string) (f faults.Fault, targets []string, met []faults.Condition) {
+	const always = 1000 // the largest count
+	f = faults.Fault{For: longestIsolation, Maybe: true}
+	met = []faults.Condition{when(faults.Sends, enoughMessages, briefWithin)}
+	switch w.Impairment {
+	case failingWrites:
+		f.Kind, f.Files = w.failure, faults.MessageFiles
+		if f.Kind == "" {
+			f.Kind = pick(w.random, w.writeFailures())
+		}
+		if f.Kind == faults.DiskWriteShort {
+			f.Count = always
+		}
+		if f.Kind == faults.DiskWriteShort && w.Moment == justAfter && (w.once || w.random.Permille(500)) {
+			f.Count = 1
+		}
+	case failingSyncs:
+		f.Kind, f.Count, f.Files = faults.FsyncError, always, faults.MessageFiles
+	case slowDisk:
+		f.Kind, f.Factor = faults.DiskSlow, w.random.Between(10, 50)
+	default:
+		return w.isolation(victims)
+	}
+	if w.hasDiskErrors() && !w.needed && w.Moment == restartInside && w.random.Permille(500) {
+		f.Files = "" // a start also writes other files, and syncs directories
+	}
+	return f, victims, met
+}
+
+func (w *stepWriter) writeFailures() []faults.Kind {
+	if w.space.growsFiles() {
+		return []faults.Kind{faults.DiskWriteShort, faults.DiskWriteShort, faults.DiskFull}
+	}
+	return []faults.Kind{faults.DiskWriteShort}
+}
+
+// isolation is impairment for a partition or a lagging replica.
+func (w *stepWriter) isolation(victims []string) (f faults.Fault, targets []string, met []faults.Condition) {
+	beyondBound := w.plan.Phases.Recovery + 2*second
+	within := min(beyondBound, longestIsolation)
+	f = faults.Fault{Kind: faults.Partition, Shape: faults.Isolate, Among: faults.Broker, For: within + 4*second}
+	switch {
+	case w.Impairment == laggingReplica:
+		return f, []string{faults.Follower(1)}, []faults.Condition{when(faults.Acks, 4*enoughMessages, within)}
+	case !w.space.seesLeader() && w.outlasts: // no election can be seen to end
+		f.For = beyondBound + 4*second
+		return f, victims[:1], []faults.Condition{when(faults.Healed, 0, beyondBound)}
+	case !w.space.seesLeader():
+		return f, victims[:1], []faults.Condition{when(faults.Acks, 4*enoughMessages, within)}
+	case w.outlasts:
+		f.For = within
+		return f, []string{faults.Leader}, nil
+	}
+	return f, []string{faults.Leader}, []faults.Condition{when(faults.Replaced, 0, within)}
+}
+
+func (w *stepWriter) downtime() int64 { return w.random.Between(20, 300) * millisecond }
+
+func (w *stepWriter) blow() faults.Fault {
+	f := faults.Fault{Kind: w.Blow, For: w.downtime()}
+	if models := w.space.powerLossModels(); w.Blow == faults.PowerLoss {
+		f.Model = pick(w.random, models)
+		if slices.Contains(models, w.model) {
+			f.Model = w.model
+		}
+	}
+	return f
+}
+
+func (w *stepWriter) strike(victims []string) {
+	f := w.blow()
+	failsOver := w.Victim == victimLeader && w.Impairment == "" && w.Moment == ""
+	switch {
+	case w.outlasts && w.Impairment == "":
+		f.For = w.plan.Phases.Recovery + 2*second + slowestStart
+	case failsOver:
+		f.For = min(w.plan.Phases.Recovery, longestIsolation)
+		f.Until = []faults.Condition{when(faults.Replaced, 0, f.For)}
+	case w.Blow == faults.Pause: // a send times out, and is tried again
+		f.For = min(w.plan.Workload.Timeout, 5*second) + w.random.Between(200, 500)*millisecond
+	}
+	w.add(f, victims...)
+}
+
+// strikeInRecovery strikes the victims again: at a file operation on their messages, as soon as
+// they are ready, or just after their start.
+func (w *stepWriter) strikeInRecovery(victims []string) {
+	again := w.blow()
+	again.Maybe = true
+	namesBrokers := !faults.IsSelector(victims[0])
+	canCut := w.Blow != faults.Stop && !w.space.target.Existing()
+	switch {
+	case w.traces && namesBrokers && (w.atWriting || w.random.Permille(700)):
+		w.addAtFileOperation(again, victims)
+	case canCut && (w.atWriting || w.random.Permille(500)):
+		cuts := w.random.Between(1, 2)
+		for i := range w.faults {
+			if f := &w.faults[i]; f.Episode == len(w.plan.Episodes) && f.Kind == w.Blow && f.OnBroker() {
+				f.Count = cuts
+			}
+		}
+	default:
+		w.await(when(faults.Started, 0, w.plan.Phases.Recovery))
+		w.add(again, victims...)
+	}
+}
+
+func (w *stepWriter) addAtFileOperation(f faults.Fault, victims []string) {
+	operation := "write"
+	if !w.atWriting {
+		operation = pick(w.random, []string{"write", "write", "sync", "sync", "read"})
+	}
+	f.Episode, f.Overlap = len(w.plan.Episodes), true
+	for _, name := range victims {
+		f.Target = name
+		f.Anchor.After = &faults.Event{Point: operation + " " + faults.MessageFiles, Count: 1, Process: name}
+		w.faults = append(w.faults, f)
+	}
+}
+
+// writeHandover adds the episode in which a consumer dies while it holds messages. If another consumer of its
+// channel must take over, it never returns.
+func (w *stepWriter) writeHandover(channel string, required bool) {
+	e := Episode{Queue: faults.Held, Blow: faults.Kill, Victim: VictimConsumer, Channel: channel}
+	w.begin(drawnEpisode{e, recipe{needed: required}}, nil)
+	noticed := longestSession
+	if w.space.has(target.Lease) {
+		noticed = min(w.plan.Workload.MsgTimeout, longestIsolation)
+	}
+	consumers := w.plan.Workload.consumersOf(channel)
+	f := faults.Fault{Kind: faults.Kill, For: noticed + 2*second, ForGood: len(consumers) > 1 && !w.space.isFragile(target.FragileHandover)}
+	if f.ForGood {
+		f.Until = []faults.Condition{when(faults.TakenOver, 0, f.For)}
+	}
+	w.await(when(faults.Held, w.mostHeld(), w.stateWithin()))
+	w.add(f, consumers[0])
+}

@@ -1,0 +1,232 @@
+package scenarios
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"pestle/checker"
+	"pestle/faults"
+	"pestle/internal/testsize"
+)
+
+// plansOf returns the valid plans of consecutive seeds, as root would get them.
+func plansOf(t *testing.T, name, world string, from, seeds uint64, settings ...string) (plans []Plan) {
+	t.Helper()
+	s, err := Load(name, settings)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.unprivileged = false
+	for seed := from; seed < from+seeds; seed++ {
+		p, err := Expand(s.In(world), seed)
+		if err == nil {
+			err = firstError(p.Validate(), p.RunsIn(world))
+		}
+		if err != nil {
+			t.Fatalf("%s, seed %d: %v", name, seed, err)
+		}
+		plans = append(plans, p)
+	}
+	return plans
+}
+
+// plannedHazards lists the hazards for which a plan has the faults and the workload.
+func plannedHazards(p Plan) (names []string) {
+	add := func(name string, planned bool) {
+		if planned {
+			names = append(names, name)
+		}
+	}
+	for _, f := range p.Faults {
+		add(checker.HazardPartition, f.Kind == faults.Partition && f.Target == faults.Leader && f.For >= 10*second)
+		if f.Episode == 0 {
+			continue
+		}
+		e := p.Episodes[f.Episode-1]
+		if e.Victim == VictimConsumer || f.Kind != e.Blow || !f.OnBroker() || e.Queue == faults.Empty {
+			add(checker.HazardRedelivery, e.Victim == VictimConsumer)
+			continue
+		}
+		crash, powerLoss, all := checker.IsCrash(string(e.Blow)), e.Blow == faults.PowerLoss, e.Victim == victimAll || e.Victim == ""
+		add(checker.HazardNodeCrash, crash)
+		add(checker.HazardClusterCrash, crash && all)
+		add(checker.HazardPowerLoss, powerLoss)
+		add(checker.HazardClusterPowerLoss, powerLoss && all)
+		add(checker.HazardDirectoryLoss, f.Model == faults.ModelTotal && all)
+		add(checker.HazardWriteError, crash && e.Impairment == failingWrites)
+		add(checker.HazardSyncError, powerLoss && e.Impairment == failingSyncs)
+		add(checker.HazardGracefulStop, e.Blow == faults.Stop)
+		add(checker.HazardDelayedMessages, crash && e.Queue == faults.Delayed)
+		add(checker.HazardLeaderChange, e.Victim == victimLeader && f.For > p.Phases.Recovery)
+		add(checker.HazardLongOutage, e.hitsOneOfSeveral() && f.For > p.Phases.Recovery)
+	}
+	add(checker.HazardLeaseExpiry, slices.ContainsFunc(p.Workload.Consumers, func(c Consumer) bool { return c.ForgetPermille > 0 }))
+	add(checker.HazardReplicaRead, p.Phases.ReadReplicas)
+	return names
+}
+
+// requiredHazards lists the hazards that a policy's "all" requires of a plan.
+func requiredHazards(p Plan, world string) (names []string) {
+	scope := p.HazardScope(world)
+	ofClusters := []string{
+		checker.HazardClusterCrash, checker.HazardClusterPowerLoss, checker.HazardPartition,
+		checker.HazardLeaderChange, checker.HazardLongOutage, checker.HazardReplicaRead,
+	}
+	for _, h := range checker.Hazards() {
+		applies := !slices.Contains(scope.Inapplicable, h.Name) && (clustered(p.Target) || !slices.Contains(ofClusters, h.Name))
+		if applies && scope.Limits[h.Name] == "" {
+			names = append(names, h.Name)
+		}
+	}
+	return names
+}
+
+func TestAnyFourSeedsOfAGeneralScenarioPlanEveryHazard(t *testing.T) {
+	seeds := uint64(testsize.Pick(8, 200))
+	for _, name := range []string{"kafka", "kafka-alone", "nats", "nats-alone", "rabbitmq", "rabbitmq-classic", "redis", "nsq", "activemq"} {
+		for _, world := range []string{WorldProcess, WorldDocker} {
+			var settings []string
+			if name == "rabbitmq-classic" && world == WorldProcess {
+				settings = []string{"restore=power-loss"}
+			}
+			plans := plansOf(t, "targets/"+name, world, 1, seeds, settings...)
+			for first := range len(plans) - 3 {
+				var required, planned []string
+				for _, p := range plans[first : first+4] {
+					required, planned = append(required, requiredHazards(p, world)...), append(planned, plannedHazards(p)...)
+				}
+				if missing := without(required, planned...); len(missing) > 0 {
+					t.Errorf("%s in %s: four seeds from %d do not plan %v", name, world, first+1, distinct(missing))
+					break
+				}
+			}
+		}
+	}
+}
+
+func TestEachSeedOfHazardsPlansEveryHazard(t *testing.T) {
+	for _, nodes := range []string{"1", "3", "5"} {
+		for _, p := range plansOf(t, "hazards", WorldProcess, 1, uint64(testsize.Pick(4, 30)), "target.nodes="+nodes) {
+			if missing := without(requiredHazards(p, WorldProcess), plannedHazards(p)...); len(missing) > 0 {
+				t.Errorf("seed %d of %s nodes does not plan %v", p.Seed, nodes, missing)
+			}
+			if limit := p.HazardScope(WorldProcess).Limits; limit[checker.HazardGracefulStop]+limit[checker.HazardDelayedMessages] != "" {
+				t.Errorf("seed %d of %s nodes has the limits %v", p.Seed, nodes, limit)
+			}
+		}
+	}
+}
+
+// partCombinations returns the different combinations of so many parts in some episodes.
+func partCombinations(list []Episode, size int) map[string]bool {
+	found := map[string]bool{}
+	var extend func(parts []string, prefix string, left int)
+	extend = func(parts []string, prefix string, left int) {
+		for i, part := range parts {
+			if named := fmt.Sprint(prefix, len(parts)-i, part); left == 1 {
+				found[named] = true
+			} else {
+				extend(parts[i+1:], named, left-1)
+			}
+		}
+	}
+	for _, e := range list {
+		if parts := e.parts(); e.Victim != VictimConsumer {
+			extend(parts[:], "", size)
+		}
+	}
+	return found
+}
+
+func TestFourSeedsCoverTheCombinations(t *testing.T) {
+	for _, c := range []struct {
+		nodes         string
+		size, percent int
+	}{{"1", 2, 100}, {"1", 3, 90}, {"3", 2, 100}, {"3", 3, 75}} {
+		for _, from := range []uint64{1, 6, 101} {
+			var drawn []Episode
+			plans := plansOf(t, "hazards", WorldProcess, from, 4, "target.nodes="+c.nodes)
+			for _, p := range plans {
+				drawn = append(drawn, p.Episodes...)
+			}
+			s, _ := Load("hazards", []string{"target.nodes=" + c.nodes})
+			s.unprivileged = false
+			possible := s.In(WorldProcess).withNodes(s.nodes[0]).episodeSpace(plans[0].Workload, episodeGroups()).list()
+			got, all := len(partCombinations(drawn, c.size)), len(partCombinations(possible, c.size))
+			t.Logf("%s nodes, seeds from %d: %d of %d combinations of %d parts; %d episodes are possible", c.nodes, from, got, all, c.size, len(possible))
+			if 100*got < c.percent*all {
+				t.Errorf("%s nodes, seeds from %d: %d of %d combinations of %d parts, want %d%%", c.nodes, from, got, all, c.size, c.percent)
+			}
+		}
+	}
+}
+
+func TestEpisodesLeaveOut(t *testing.T) {
+	has := func(part string) func(Episode) bool {
+		return func(e Episode) bool { parts := e.parts(); return slices.Contains(parts[:], part) }
+	}
+	blackout := func(e Episode) bool { return e.Blow == faults.PowerLoss && !e.sparesOtherReplicas() }
+	outsideCrash := func(e Episode) bool { return e.group() != crashGroup }
+	for _, c := range []struct {
+		name, settings string
+		matches        func(Episode) bool
+		drawn          bool
+	}{
+		{"targets/nats", "", has(slowDisk), false},
+		{"targets/nats", "restore=slow-disk", has(slowDisk), true},
+		{"targets/nats", "target.settings.sync_interval=default", has("power-loss"), false},
+		{"targets/rabbitmq", "", has(partitioned), true},
+		{"targets/rabbitmq", "avoid=all", has(partitioned), false},
+		{"targets/kafka", "", blackout, false},
+		{"targets/redis", "", has(failingSyncs), false},
+		{"targets/redis", "faults=[] few={}", has("kill"), false},
+		{"targets/nsq", "", func(e Episode) bool { return e.Blow == faults.Kill && e.Victim != VictimConsumer }, false},
+		{"hazards", "", outsideCrash, true},
+		{"hazards", "groups=crash", outsideCrash, false},
+	} {
+		drawn := slices.ContainsFunc(plansOf(t, c.name, WorldProcess, 1, 6, strings.Fields(c.settings)...), func(p Plan) bool {
+			return slices.ContainsFunc(p.Episodes, c.matches)
+		})
+		if drawn != c.drawn {
+			t.Errorf("%s with %q: drawn is %t, want %t", c.name, c.settings, drawn, c.drawn)
+		}
+	}
+}
+
+func TestTheLargestPlanOfEpisodesIsValid(t *testing.T) {
+	plansOf(t, "hazards", WorldProcess, 1, 2, "target.nodes=5", fmt.Sprint("episodes=", maxEpisodes))
+}
+
+func TestMistakesWithEpisodes(t *testing.T) {
+	for text, want := range map[string]string{
+		"episodes: 2\nworkload: {consume: after-chaos}":                    "remove workload.consume",
+		"episodes: 2\nfaults: files":                                       "needs a list of faults",
+		"episodes: 2\navoidable: [{name: a, reason: b, episodes: [paus]}]": "did you mean",
+	} {
+		_, err := Parse("mine.yaml", []byte("name: mine\n"+text), nil)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: the error is %v, want one with %q", text, err, want)
+		}
+	}
+}
+
+func TestAnEditedPlanOfEpisodesIsChecked(t *testing.T) {
+	lastOf := func(p *Plan) *faults.Fault { return &p.Faults[len(p.Faults)-1] }
+	for want, edit := range map[string]func(*Plan){
+		"but the plan has":      func(p *Plan) { p.Episodes = p.Episodes[:3] },
+		"is unknown":            func(p *Plan) { p.Episodes[0].Moment = "soon" },
+		"must be in order":      func(p *Plan) { lastOf(p).Anchor.At = 1 },
+		"a condition waits for": func(p *Plan) { lastOf(p).Await[0].For = "luck" },
+		"the time must be in":   func(p *Plan) { lastOf(p).Await[0].Within = 0 },
+		"that sets episode":     func(p *Plan) { lastOf(p).Episode = 0 },
+		"kill of a consumer":    func(p *Plan) { lastOf(p).Target = "broker-1" },
+	} {
+		p := plansOf(t, "hazards", WorldSim, 1, 1)[0]
+		edit(&p)
+		if err := p.Validate(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the error is %v, want one with %q", err, want)
+		}
+	}
+}
