@@ -49,6 +49,7 @@ const (
 	missed       outcome = "MISSED"
 	falseAlarm   outcome = "FALSE ALARM"
 	inconclusive outcome = "INCONCLUSIVE"
+	otherCause   outcome = "OTHER CAUSE" // red, but not for the row's defect
 	outdated     outcome = "NO LONGER KNOWN"
 )
 
@@ -73,6 +74,8 @@ func (r row) judge(o observation) (outcome, string) {
 	switch {
 	case violated != "" && r.isSound():
 		return falseAlarm, violated
+	case violated != "" && r.shows != "" && !slices.Contains(o.Violated, r.shows):
+		return otherCause, violated + " instead of " + r.shows
 	case violated != "" && o.GateCode == exitFail:
 		return red, violated
 	case violated != "":

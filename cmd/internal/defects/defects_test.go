@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pestle/checker"
 )
@@ -50,6 +51,8 @@ func TestOutcomes(t *testing.T) {
 		{"the defect's gap", "forgets-finishes/sweep", observation{Tested: map[string]bool{"node-crash": true}, Gaps: []string{"duplicates"}}, named},
 		{"another defect's gap", defective, observation{Tested: claimed.Tested, Gaps: []string{"duplicates"}}, missed},
 		{"runs without a result", defective, observation{RunsCode: exitInconclusive, Tested: untested.Tested}, inconclusive},
+		{"a violation that is not the defect's", "stop-drops-held/process", observation{GateCode: exitFail, Violated: []string{"comes-back"}}, otherCause},
+		{"the defect's violation", "stop-drops-held/process", violation, red},
 		{"a pass", sound, claimed, green},
 		{"a violation", sound, violation, falseAlarm},
 		{"a gate that lacks a hazard", sound, observation{GateCode: exitInconclusive}, inconclusive},
@@ -59,6 +62,45 @@ func TestOutcomes(t *testing.T) {
 	} {
 		if got, why := cellNamed(t, c.cell).judge(c.seen); got != c.want {
 			t.Errorf("%s in %s: got %s (%s), want %s", c.about, c.cell, got, why, c.want)
+		}
+	}
+}
+
+func TestWhichSeedDecidesACell(t *testing.T) {
+	observations := map[rune]observation{
+		'r': {RunsCode: exitFail, GateCode: exitFail, Violated: []string{"no-data-loss"}},
+		'm': {Tested: map[string]bool{"power-loss": true}},
+		'n': {Tested: map[string]bool{"power-loss": false}},
+		'l': {Tested: map[string]bool{"power-loss": false}, Limited: []string{"power-loss"}},
+		'i': {RunsCode: exitInconclusive},
+	}
+	for _, c := range []struct {
+		about, cell, seeds string
+		ran, kept          uint64
+	}{
+		{"the first red seed ends it", "never-syncs/process", "mirr", 3, 3},
+		{"a defect gets four seeds", "never-syncs/process", "mmmmr", 4, 1},
+		{"a miss outweighs an untested hazard", "never-syncs/docker", "nmni", 4, 2},
+		{"no seed can test the hazard", "never-syncs/existing", "lr", 1, 1},
+		{"a sweep has no episodes", "never-syncs/sweep", "mr", 1, 1},
+		{"a sound broker is repeated only if it is inconclusive", "sound-node/process", "imr", 2, 2},
+	} {
+		var ran uint64
+		got, err := cellNamed(t, c.cell).trySeeds(1, func(seed uint64) (result, error) {
+			ran++
+			return result{observations[rune(c.seeds[seed-1])], seed, time.Second}, nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if ran != c.ran {
+			t.Errorf("%s: %d seeds have run, want %d", c.about, ran, c.ran)
+		}
+		if got.Seed != c.kept {
+			t.Errorf("%s: the result is of seed %d, want %d", c.about, got.Seed, c.kept)
+		}
+		if want := time.Duration(ran) * time.Second; got.CPU != want {
+			t.Errorf("%s: the CPU time is %s, want %s", c.about, got.CPU, want)
 		}
 	}
 }

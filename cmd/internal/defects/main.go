@@ -46,7 +46,7 @@ func main() {
 	var o options
 	flag.StringVar(&o.pestle, "pestle", "pestle", "the `program` to test, built from this source tree")
 	flag.StringVar(&o.out, "out", "", "`directory` for the builds, logs, runs and results (default: a new temporary one)")
-	flag.Uint64Var(&o.seed, "seed", 1, "the seed of each cell")
+	flag.Uint64Var(&o.seed, "seed", 1, "the first seed of each cell")
 	flag.IntVar(&o.parallel, "parallel", 4, "the number of cells that run at once")
 	flag.BoolVar(&o.resume, "resume", false, "skip the cells that have a right result in the directory of -out")
 	flag.BoolVar(&o.write, "write", false, "write "+resultsPage+" from the results in the directory of -out")
@@ -165,7 +165,7 @@ func (o options) runCells(ctx context.Context, cells []cell, p *programs) error 
 func (o options) runCell(ctx context.Context, c cell, p *programs) error {
 	const line = "%-38s %-12s %s\n"
 	out := store(o.out)
-	log := filepath.Join(out.dirOf(c), logFile)
+	log := filepath.Join(out.dirOf(c), "seed-*", logFile)
 	began := time.Now()
 	r, err := out.run(ctx, c, p, o.seed)
 	if err != nil {
@@ -174,7 +174,7 @@ func (o options) runCell(ctx context.Context, c cell, p *programs) error {
 	}
 	got, why := c.judge(r.observation)
 	if r.Seed != o.seed {
-		why += fmt.Sprintf(" (seed %d was inconclusive)", o.seed)
+		why += fmt.Sprintf(" (seed %d)", r.Seed)
 	}
 	fmt.Printf(line, c, got, fmt.Sprintf("%3.0f s, %3.0f CPU-s  %s", time.Since(began).Seconds(), r.CPU.Seconds(), why))
 	if !got.isRight() {

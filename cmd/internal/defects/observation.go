@@ -17,17 +17,22 @@ type observation struct {
 	GateCode int             `json:"gate_code"`
 	Violated []string        `json:"violated,omitempty"` // properties
 	Tested   map[string]bool `json:"tested,omitempty"`   // for each hazard that the gate lists
+	Limited  []string        `json:"limited,omitempty"`  // the hazards that no seed can test
 	Gaps     []string        `json:"gaps,omitempty"`     // what else the gate names as not tested
 }
 
 type hazardList []struct {
 	Name   string
 	Tested bool
+	Limit  string
 }
 
 func (o *observation) addHazards(list hazardList) {
 	for _, h := range list {
 		o.Tested[h.Name] = h.Tested
+		if h.Limit != "" && !h.Tested {
+			o.Limited = append(o.Limited, h.Name)
+		}
 	}
 }
 

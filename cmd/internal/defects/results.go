@@ -4,20 +4,18 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
 )
 
-// tries is the number of seeds that a cell gets while it is inconclusive, as on a busy machine.
-const tries = 2
-
 // result is what is saved of a cell that has run.
 type result struct {
 	observation
 	Seed uint64        `json:"seed"`
-	CPU  time.Duration `json:"cpu"` // of all tries, without containers
+	CPU  time.Duration `json:"cpu"` // of all seeds, without containers
 }
 
 // store is the output directory. Each cell has a folder in it.
@@ -37,21 +35,21 @@ func (s store) load(c cell) (*result, error) {
 	return &r, err
 }
 
-// run runs a cell and saves its result.
-func (s store) run(ctx context.Context, c cell, p *programs, seed uint64) (r result, err error) {
-	for try := range uint64(tries) {
-		t := &trial{cell: c, programs: p, dir: s.dirOf(c), seed: seed + try, env: p.environment()}
-		if err := errors.Join(os.RemoveAll(t.dir), os.MkdirAll(t.dir, 0o755)); err != nil {
-			return r, err
+// run runs a cell with one seed after another, and saves the result that decides it.
+func (s store) run(ctx context.Context, c cell, p *programs, first uint64) (result, error) {
+	if err := os.RemoveAll(s.dirOf(c)); err != nil {
+		return result{}, err
+	}
+	r, err := c.trySeeds(first, func(seed uint64) (result, error) {
+		t := &trial{cell: c, programs: p, dir: filepath.Join(s.dirOf(c), fmt.Sprint("seed-", seed)), seed: seed, env: p.environment()}
+		if err := os.MkdirAll(t.dir, 0o755); err != nil {
+			return result{}, err
 		}
-		r.observation, err = c.way.run(t, ctx)
-		if err != nil {
-			return r, err
-		}
-		r.Seed, r.CPU = t.seed, r.CPU+t.cpu
-		if got, _ := c.judge(r.observation); got != inconclusive {
-			break
-		}
+		seen, err := c.way.run(t, ctx)
+		return result{seen, seed, t.cpu}, err
+	})
+	if err != nil {
+		return r, err
 	}
 	text, err := json.Marshal(r)
 	return r, errors.Join(err, os.WriteFile(s.fileOf(c), text, 0o644))

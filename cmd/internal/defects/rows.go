@@ -7,6 +7,7 @@ type row struct {
 	about  string // what the broker does wrong
 	hazard string // the hazard that shows the defect; "" for a sound broker
 	gap    string // another name under which the gate may say that the defect was not looked for
+	shows  string // the property that the defect violates, if another violation must not count; or ""
 	nodes  int
 
 	// A row has one broker or both. A way takes the tiny broker if it can run that.
@@ -58,6 +59,26 @@ var rows = []row{
 		hazard: "write-error", nodes: 1, tiny: tiny("ignores-write-errors"), own: planted("write-error-ignored"),
 	},
 	{
+		name: "ignores-write-errors-and-logs", group: "storage", about: "It does the same in a preallocated journal, and a log beside it takes the faults.",
+		hazard: "write-error", shows: "no-data-loss", nodes: 1, tiny: tiny("ignores-write-errors-and-logs"),
+	},
+	{
+		name: "saves-failed-write-later", group: "storage", about: "It acknowledges a message whose write has failed, and saves it once the disk works again.",
+		hazard: "write-error", shows: "no-data-loss", nodes: 1, tiny: tiny("saves-failed-write-later"),
+	},
+	{
+		name: "rewrites-in-place", group: "storage", about: "At a start, it writes a pid file, empties its journal, and writes the journal back.",
+		hazard: "node-crash", shows: "no-data-loss", nodes: 1, tiny: tiny("rewrites-in-place"),
+	},
+	{
+		name: "stop-drops-held", group: "storage", about: "In a graceful stop, it drops the messages that consumers hold.",
+		hazard: "graceful-stop", shows: "no-data-loss", nodes: 1, tiny: tiny("stop-drops-held"),
+	},
+	{
+		name: "delays-in-memory", group: "storage", about: "It keeps deferred messages, and those requeued with a delay, only in memory.",
+		hazard: "delayed-messages", shows: "no-data-loss", nodes: 1, tiny: tiny("delays-in-memory"),
+	},
+	{
 		name: "mishandles-torn-tail", group: "storage", about: "It takes a half-written last record for damage, or for a whole one.",
 		hazard: "write-error", nodes: 1, tiny: tiny("refuses-torn-tail"), own: planted("torn-tail-accepted"),
 	},
@@ -80,6 +101,10 @@ var rows = []row{
 	{
 		name: "no-redelivery", group: "delivery", about: "What a dead consumer held comes back only after a restart.",
 		hazard: "redelivery", nodes: 1, tiny: tiny("keeps-abandoned-messages"), own: planted("dead-consumer-keeps-messages"),
+	},
+	{
+		name: "waits-for-consumer", group: "delivery", about: "What a dead consumer held comes back only when a consumer connects in its place.",
+		hazard: "redelivery", shows: "drain", nodes: 1, tiny: tiny("waits-for-consumer"),
 	},
 	{
 		name: "leases-never-expire", group: "delivery", about: "A message that a live consumer ignores is never delivered again.",

@@ -43,7 +43,7 @@ const (
 )
 
 func TestWhatIsDeliveredAfterARestart(t *testing.T) {
-	for d, want := range map[defect]string{sound: second, keepsInMemory: nothing, forgetsFinishes: first, stallsAtRestart: nothing} {
+	for d, want := range map[defect]string{sound: second, keepsInMemory: nothing, forgetsFinishes: first, stallsAtRestart: nothing, rewritesInPlace: second, logsAndIgnores: second} {
 		dir := t.TempDir()
 		converse(t, start(t, dir, d), putTwo+reserve+"delete 1\r\n")
 		if got := converse(t, start(t, dir, d), reserve); got != want {
@@ -53,7 +53,7 @@ func TestWhatIsDeliveredAfterARestart(t *testing.T) {
 }
 
 func TestWhatIsDeliveredAfterAConsumerHasGone(t *testing.T) {
-	for d, want := range map[defect]string{sound: first, keepsAbandoned: second} {
+	for d, want := range map[defect]string{sound: first, keepsAbandoned: second, awaitsReturn: second} {
 		q := start(t, t.TempDir(), d)
 		converse(t, q, putTwo+reserve)
 		if got := converse(t, q, reserve); got != want {
@@ -70,6 +70,63 @@ func TestWhatIsDeliveredAfterALease(t *testing.T) {
 		q.now = func() time.Time { return time.Now().Add(time.Minute) }
 		if got := converse(t, q, reserve); got != want {
 			t.Errorf("%q: got %q, want %q", d, got, want)
+		}
+	}
+}
+
+func TestAReturningConsumerFreesWhatItHeld(t *testing.T) {
+	q := start(t, t.TempDir(), awaitsReturn)
+	converse(t, q, putTwo+reserve)
+	if got, want := converse(t, q, "watch default\r\n"+reserve), "WATCHING 1\r\n"+first; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestWhatIsDeliveredAfterAGracefulStop(t *testing.T) {
+	for d, want := range map[defect]string{sound: first, stopDropsHeld: second} {
+		dir := t.TempDir()
+		q := start(t, dir, d)
+		q.now = func() time.Time { return time.Time{} }
+		converse(t, q, putTwo)
+		q.reserve("default", &session{})
+		if err := q.shutDown(); err != nil {
+			t.Fatal(err)
+		}
+		if got := converse(t, start(t, dir, d), reserve); got != want {
+			t.Errorf("%q: got %q, want %q", d, got, want)
+		}
+	}
+}
+
+func TestWhichDelayedMessagesSurviveARestart(t *testing.T) {
+	const deferred, requeued = "put 0 9 5 3\r\none\r\nput 0 0 5 3\r\ntwo\r\n", putTwo + reserve + "release 1 0 9\r\n"
+	for d, want := range map[defect]string{sound: first, delaysInMemory: second} {
+		for _, requests := range []string{deferred, requeued} {
+			dir := t.TempDir()
+			q := start(t, dir, d)
+			q.now = func() time.Time { return time.Time{} } // so the delay is over after the restart
+			converse(t, q, requests)
+			if got := converse(t, start(t, dir, d), reserve); got != want {
+				t.Errorf("%q after %q: got %q, want %q", d, requests, got, want)
+			}
+		}
+	}
+}
+
+func TestWhatIsDeliveredAfterAFailedWrite(t *testing.T) {
+	for _, c := range []struct {
+		defect         defect
+		requests, want string
+	}{
+		{savesLater, "put 0 0 5 3\r\none\r\n", nothing},
+		{savesLater, putTwo, first},
+	} {
+		dir := t.TempDir()
+		q := start(t, dir, c.defect)
+		q.journal.file.Close() // so that writes to this segment fail
+		converse(t, q, c.requests)
+		if got := converse(t, start(t, dir, sound), reserve); got != c.want {
+			t.Errorf("%q after %q: got %q, want %q", c.defect, c.requests, got, c.want)
 		}
 	}
 }

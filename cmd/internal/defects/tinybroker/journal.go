@@ -10,6 +10,7 @@ import (
 	"hash/crc32"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -18,9 +19,9 @@ import (
 const (
 	segmentSize = 16 << 10 // small, so that a backlog spans several files
 	// With direct I/O, each write has whole blocks, and lands in a file that has its full size already.
-	blockSize         = 4096
-	directSegmentSize = 8 << 20
-	syncRetryPause    = 10 * time.Millisecond
+	blockSize        = 4096
+	largeSegmentSize = 8 << 20
+	syncRetryPause   = 10 * time.Millisecond
 )
 
 // record is one change of the queue. In a segment, it is a line with a checksum and JSON.
@@ -65,6 +66,7 @@ type journal struct {
 	file    *os.File
 	size    int
 	failure error
+	unsaved []byte // the records that savesLater has acknowledged without a write
 }
 
 // openJournal returns the records that a directory has, and a journal that continues them.
@@ -89,7 +91,27 @@ func openJournal(dir string, d defect) (*journal, []record, error) {
 		}
 		all = append(all, records...)
 	}
+	if d == rewritesInPlace {
+		return j, all, j.rewrite(all)
+	}
 	return j, all, j.beginSegment()
+}
+
+// rewrite writes a pid file. Then it empties the only segment, and writes its records back.
+func (j *journal) rewrite(records []record) (err error) {
+	if err := os.WriteFile(filepath.Join(j.dir, "server.pid"), fmt.Appendln(nil, os.Getpid()), 0o644); err != nil {
+		return err
+	}
+	var data []byte
+	for _, r := range records {
+		data = append(data, r.encode()...)
+	}
+	j.file, err = os.Create(filepath.Join(j.dir, "segment.000001"))
+	if err != nil {
+		return err
+	}
+	_, err = j.file.Write(data)
+	return errors.Join(err, j.file.Sync(), syncPath(j.dir))
 }
 
 func (j *journal) beginSegment() error {
@@ -111,9 +133,13 @@ func (j *journal) beginSegment() error {
 
 func (j *journal) create(path string) (*os.File, error) {
 	if j.defect != trustsDirectIO {
-		return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+		file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+		if err == nil && j.defect == logsAndIgnores {
+			err = file.Truncate(largeSegmentSize) // so that a full disk fails only the log
+		}
+		return file, err
 	}
-	if err := errors.Join(os.WriteFile(path, make([]byte, directSegmentSize), 0o644), syncPath(path)); err != nil {
+	if err := errors.Join(os.WriteFile(path, make([]byte, largeSegmentSize), 0o644), syncPath(path)); err != nil {
 		return nil, err
 	}
 	return os.OpenFile(path, os.O_WRONLY|syscall.O_DIRECT, 0)
@@ -155,19 +181,21 @@ func (j *journal) store(data []byte) error {
 	if j.defect == trustsDirectIO {
 		return j.storeDirectly(data)
 	}
-	if j.size >= segmentSize {
-		if err := j.beginSegment(); err != nil {
-			return err
-		}
+	if j.defect == logsAndIgnores {
+		j.log(len(data))
 	}
-	j.size += len(data)
-	if _, err := j.file.Write(data); err != nil && j.defect != ignoresWriteError {
-		return err
-	}
-	if j.defect == neverSyncs {
+	data = slices.Concat(j.unsaved, data)
+	err := j.write(data)
+	if err != nil && j.defect == savesLater {
+		j.unsaved = data
+		j.size = segmentSize // so that nothing follows a torn record
 		return nil
 	}
-	err := j.file.Sync()
+	j.unsaved = nil
+	if err != nil || j.defect == neverSyncs {
+		return err
+	}
+	err = j.file.Sync()
 	for err != nil && j.defect == retriesSync {
 		time.Sleep(syncRetryPause)
 		err = j.file.Sync()
@@ -175,10 +203,35 @@ func (j *journal) store(data []byte) error {
 	return err
 }
 
+// write appends to the current segment, or to a new one if that is full.
+func (j *journal) write(data []byte) error {
+	hasOneSegment := j.defect == rewritesInPlace || j.defect == logsAndIgnores
+	if j.size >= segmentSize && !hasOneSegment {
+		if err := j.beginSegment(); err != nil {
+			return err
+		}
+	}
+	j.size += len(data)
+	_, err := j.file.Write(data)
+	if j.defect == ignoresWriteError || j.defect == logsAndIgnores {
+		return nil
+	}
+	return err
+}
+
+// log adds a line to a file beside the segments. As usual for a log, an error is ignored.
+func (j *journal) log(size int) {
+	file, err := os.OpenFile(filepath.Join(j.dir, "server.log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	if err == nil {
+		fmt.Fprintln(file, "storing", size, "bytes")
+		file.Close()
+	}
+}
+
 // storeDirectly bypasses the page cache, and leaves the data in the cache of the disk.
 func (j *journal) storeDirectly(data []byte) error {
 	size := (len(data) + blockSize - 1) / blockSize * blockSize
-	if j.size+size > directSegmentSize {
+	if j.size+size > largeSegmentSize {
 		if err := j.beginSegment(); err != nil {
 			return err
 		}

@@ -14,7 +14,10 @@ import (
 	"fmt"
 	"log"
 	"net"
+	"os"
+	"os/signal"
 	"slices"
+	"syscall"
 )
 
 // defect is a mistake that the broker makes on purpose.
@@ -33,11 +36,18 @@ const (
 	endlessLeases     defect = "leases-never-expire"
 	forgetsFinishes   defect = "forgets-finishes"
 	stallsAtRestart   defect = "stalls-after-restart"
+	savesLater        defect = "saves-failed-write-later"
+	logsAndIgnores    defect = "ignores-write-errors-and-logs"
+	rewritesInPlace   defect = "rewrites-in-place"
+	awaitsReturn      defect = "waits-for-consumer"
+	stopDropsHeld     defect = "stop-drops-held"
+	delaysInMemory    defect = "delays-in-memory"
 )
 
 var allDefects = []defect{
 	sound, keepsInMemory, neverSyncs, trustsDirectIO, skipsDirSync, retriesSync, ignoresWriteError,
 	refusesTornTail, keepsAbandoned, endlessLeases, forgetsFinishes, stallsAtRestart,
+	savesLater, logsAndIgnores, rewritesInPlace, awaitsReturn, stopDropsHeld, delaysInMemory,
 }
 
 func main() {
@@ -61,6 +71,7 @@ func serve(address, dir string, maxBody int, d defect) error {
 		return err
 	}
 	q := newQueue(j, records, d)
+	go exitOnSignal(q)
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		return err
@@ -77,4 +88,16 @@ func serve(address, dir string, maxBody int, d defect) error {
 			}
 		}()
 	}
+}
+
+// exitOnSignal stops the broker gracefully.
+func exitOnSignal(q *queue) {
+	stop := make(chan os.Signal, 1)
+	signal.Notify(stop, syscall.SIGTERM)
+	<-stop
+	q.Lock() // for good, so that nothing changes any more
+	if err := q.shutDown(); err != nil {
+		log.Fatal(err)
+	}
+	os.Exit(0)
 }

@@ -40,6 +40,7 @@ func newQueue(j *journal, recovered []record, d defect) *queue {
 func (q *queue) apply(r record) {
 	q.lastID = max(q.lastID, r.ID)
 	switch old := q.jobs[r.ID]; {
+	case r.Tube != "" && old != nil: // a failed write was repeated
 	case r.Tube != "":
 		q.jobs[r.ID] = &job{record: r}
 		q.tubes[r.Tube] = append(q.tubes[r.Tube], q.jobs[r.ID])
@@ -54,6 +55,9 @@ func (q *queue) apply(r record) {
 
 func (q *queue) change(r record) {
 	q.apply(r)
+	if q.defect == delaysInMemory && r.Due.After(q.now()) {
+		r = record{ID: r.ID, Deleted: true} // which also keeps the ID from being used again
+	}
 	q.journal.add(r)
 }
 
@@ -69,7 +73,7 @@ func (q *queue) holderOf(j *job) *session {
 	}
 	expired := !q.now().Before(j.expires) && q.defect != endlessLeases
 	switch {
-	case j.holder.closed && q.defect == keepsAbandoned:
+	case j.holder.closed && (q.defect == keepsAbandoned || q.defect == awaitsReturn):
 	case j.holder.closed, expired:
 		return nil
 	}
@@ -90,4 +94,27 @@ func (q *queue) reserve(tube string, s *session) *job {
 		}
 	}
 	return nil
+}
+
+// join handles a consumer that begins to watch a tube. The protocol has no names, so the defective broker
+// takes it for the one that has gone.
+func (q *queue) join(tube string) {
+	if q.defect != awaitsReturn {
+		return
+	}
+	for _, j := range q.tubes[tube] {
+		if j.holder != nil && j.holder.closed {
+			j.holder = nil
+		}
+	}
+}
+
+// shutDown saves the queue before the broker exits.
+func (q *queue) shutDown() error {
+	for _, j := range q.jobs {
+		if q.defect == stopDropsHeld && q.holderOf(j) != nil {
+			q.journal.add(record{ID: j.ID, Deleted: true})
+		}
+	}
+	return q.journal.commit()
 }

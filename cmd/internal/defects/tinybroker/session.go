@@ -101,6 +101,7 @@ func (s *session) answer(r request) string {
 		return "USING " + r.name
 	case "watch":
 		s.watched = r.name
+		q.join(r.name)
 		return "WATCHING 1"
 	case "ignore":
 		return "WATCHING 1"
