@@ -168,7 +168,11 @@ func (s *FileSweep) gaps() (gaps []subject.Gap) {
 	if len(s.Mapped) > 0 {
 		gaps = append(gaps, gap.New(gap.Partial, "mapped-files", s.Unseen()))
 	}
-	return append(gaps, gap.New(gap.Partial, "duplicates", "A sweep checks neither duplicates nor order.").WithSwitch("also run a scenario with faults: hazards"))
+	const useHazards = "also run a scenario with faults: hazards"
+	return append(gaps,
+		gap.New(gap.Partial, "duplicates", "A sweep checks neither duplicates nor order.").WithSwitch(useHazards),
+		gap.New(gap.Partial, "stop-of-held-messages", "In a sweep, no consumer holds a message during a graceful stop.").WithSwitch(useHazards),
+	)
 }
 
 // Doubt says why a sweep without a failure is no pass, or returns "". s may be nil.

@@ -72,7 +72,7 @@ var rows = []row{
 	},
 	{
 		name: "stop-drops-held", group: "storage", about: "In a graceful stop, it drops the messages that consumers hold.",
-		hazard: "graceful-stop", shows: "no-data-loss", nodes: 1, tiny: tiny("stop-drops-held"),
+		hazard: "graceful-stop", gap: "stop-of-held-messages", shows: "no-data-loss", nodes: 1, tiny: tiny("stop-drops-held"),
 	},
 	{
 		name: "delays-in-memory", group: "storage", about: "It keeps deferred messages, and those requeued with a delay, only in memory.",
