@@ -150,6 +150,9 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	run.VM = how.vm
 	run.Faults = reports.NewFaultSummary(plan.Faults, how.faults, check.ContradictedFaults())
 	verdict := trustedVerdict(run, check.Verdict())
+	if !worlds.IsSimulated(o.World) {
+		err = blameBusyMachine(&run, verdict, measureLoad(o.Dir), err)
+	}
 	addWorldNotes(&run, plan, verdict, how.notes)
 	return conclude(o, run, plan, withDiskGaps(run, verdict), err)
 }
@@ -167,7 +170,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 	extract := reports.NewExtract(plan, verdict)
 	if !missing {
 		// A run that stopped before its first event has no history.
-		early := run.Partial // interrupted, possibly before the first event
+		early := run.Partial || wasTooBusy(run) // it has ended, possibly before the first event
 		if extract, err = extractHistory(dir, plan, verdict); err != nil && run.HarnessError == "" && !(early && errors.Is(err, stream.ErrNone)) {
 			run.HarnessError = err.Error()
 		}

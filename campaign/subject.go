@@ -116,7 +116,7 @@ func PlannedGaps(plan scenarios.Plan) (gaps []subject.Gap) {
 		gaps = append(gaps, gap.New(gap.Replaced, string(faults.PowerLoss), "Kills take the place of any power loss: "+r.Why+".").WithSwitch("use a newer target.version"))
 	}
 	if len(plan.Omitted) > 0 {
-		gaps = append(gaps, gap.New(gap.Unsupported, "unsupported", "This world or client cannot provide: "+strings.Join(plan.Omitted, ", ")+"."))
+		gaps = append(gaps, gap.New(gap.Unsupported, "unsupported", "The plan leaves out what this world or client cannot provide: "+strings.Join(plan.Omitted, ", ")+"."))
 	}
 	return gaps
 }

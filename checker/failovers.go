@@ -90,7 +90,8 @@ func (f *failovers) keptRunning(since int64) bool {
 // recordStrike remembers a fault on a broker, if the cluster has served since any broker last came
 // back. Its leader is then known to have led until now, although the history names only changes.
 func (f *failovers) recordStrike(name string) {
-	if broker := f.run.brokers.of(name); f.ackedAt > f.run.onBrokers.any.lastEnd(gone|connectionLost) {
+	broker := f.run.brokers.of(name)
+	if f.ackedAt > f.run.onBrokers.any.lastEnd(gone|connectionLost) {
 		f.struckAt = grown(f.struckAt, broker)
 		f.struckAt[broker] = f.run.now
 	}

@@ -2,7 +2,6 @@ package reports
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -57,7 +56,7 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 			text, next = text+labelled("hint", commandAdvice), run.Command
 		case strings.Contains(verdict.Reason, "no effect was found"):
 			text, next = text+labelled("hint", noEffectAdvice), run.Command
-		case !worlds.IsSimulated(run.World) && slices.ContainsFunc(run.inconclusiveReasons(verdict), aboutLoad.MatchString):
+		case !worlds.IsSimulated(run.World) && slices.ContainsFunc(run.inconclusiveReasons(verdict), gap.IsAboutLoad):
 			text, next = text+labelled("hint", loadAdvice), run.Command
 		case len(noBacklog) > 0 && noBacklog[0].Switch != "":
 			text += labelled("hint", format.UpperFirst(noBacklog[0].Switch)+".")
@@ -99,9 +98,6 @@ func failureCause(run Run, verdict checker.Verdict) string {
 	}
 	return text
 }
-
-// aboutLoad matches the reasons for an inconclusive run that more faults cannot remove.
-var aboutLoad = regexp.MustCompile(`the warm-up never ended|use a less loaded machine`)
 
 const loadAdvice = "The system was too slow for this scenario. If the machine was busy, run it again when it is quiet; otherwise see the logs."
 

@@ -23,8 +23,11 @@ const (
 	// containerCPUShare replaces usableShare for the CPUs if a run's containers are Pestle's own. A campaign
 	// is faster that way, although it may have to repeat a starved run.
 	containerCPUShare = 0.85
-	runsPerCPU        = 4
-	mostRuns          = 64 // each run may need one of the 256 subnets
+	// memoryGrowth multiplies the memory of a scenario's runs until one has finished. A JVM fills its
+	// heap only as it works.
+	memoryGrowth = 2
+	runsPerCPU   = 4
+	mostRuns     = 64 // each run may need one of the 256 subnets
 	// mostProjects leaves several networks to each copy of a project. An engine has about 30 by default.
 	mostProjects = 4
 	// starvedAfter is how long a run's brokers may wait for a CPU before the campaign runs fewer seeds at once.
@@ -111,16 +114,22 @@ func freeMemory() int64 {
 }
 
 // costOf returns a run's measured cost, or else the highest one of its scenario's recent runs. It
-// returns false if there is none.
+// returns false if there is none. The memory is what the run is expected to need by its end.
 func (c *capacity) costOf(run *seat) (cost, bool) {
-	if run.Cost != (cost{}) {
-		return run.Cost, true
-	}
-	most := c.costs[run.scenario]
-	for _, s := range c.running {
-		if s.scenario == run.scenario {
-			most = cost{max(most.Cores, s.Cost.Cores), max(most.Memory, s.Cost.Memory)}
+	finished, hasFinished := c.costs[run.scenario]
+	most := run.Cost
+	if most == (cost{}) {
+		most = finished
+		for _, s := range c.running {
+			if s.scenario == run.scenario {
+				most = cost{max(most.Cores, s.Cost.Cores), max(most.Memory, s.Cost.Memory)}
+			}
 		}
+	}
+	if hasFinished {
+		most.Memory = max(most.Memory, finished.Memory)
+	} else {
+		most.Memory *= memoryGrowth
 	}
 	return most, most != cost{}
 }

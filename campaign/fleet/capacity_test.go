@@ -25,10 +25,34 @@ func filled(each cost) *capacity {
 }
 
 func TestAsManyRunsAsTheirCostAllows(t *testing.T) {
-	for each, want := range map[cost]int{{}: 1, {0.01, 1}: 8, {0.35, 1}: 3, {0.01, 400}: 2, {5, 5000}: 1} {
+	for each, want := range map[cost]int{{}: 1, {0.01, 1}: 8, {0.35, 1}: 3, {0.01, 200}: 2, {5, 5000}: 1} {
 		if got := filled(each).active(); got != want {
 			t.Errorf("%d runs that cost %+v, want %d", got, each, want)
 		}
+	}
+}
+
+func TestMemoryMayGrowUntilARunHasFinished(t *testing.T) {
+	c := filled(cost{0.01, 400})
+	if c.active() != 1 {
+		t.Fatalf("%d runs start beside the first", c.active()-1)
+	}
+	c.release(c.running[0])
+	for i := 0; i < c.active(); i++ {
+		c.observe(c.running[i], pulse{Booted: true, Cost: cost{0.01, 100}})
+	}
+	if c.active() != 2 {
+		t.Errorf("%d runs, want the 2 that fit at the size of the finished one", c.active())
+	}
+}
+
+func TestACostlyBootCountsAsTheCostOfARun(t *testing.T) {
+	at := func(second int64, cpu time.Duration) reading { return reading{time.Unix(second, 0), cpu * time.Second} }
+	m := costMeter{start: at(0, 5)}
+	m.add(at(16, 35), 1)
+	m.add(at(20, 35), 1)
+	if m.Cores != 1.5 {
+		t.Errorf("the run costs %v cores, want 1.5", m.Cores)
 	}
 }
 

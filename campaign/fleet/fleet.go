@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,6 +46,7 @@ type Options struct {
 	Command      string                             // command that resumes the campaign, shown in the reports
 	Reproduce    func(s Source, seed uint64) string // returns the command that reproduces a run
 
+	Status   func(string)       // announces a slow step before Starting, such as the pull of an image; may be nil
 	Starting func(Outlook)      // called before the first run; may be nil
 	Learned  func(SweepOutlook) // called before the trials, for each sweep that has some; may be nil
 	Progress func(Progress)     // called after each run and every second; may be nil
@@ -68,6 +70,7 @@ type Progress struct {
 	Left         time.Duration // expected time until the last run or the budget ends; 0 if unknown
 	Doing        string        // current post-processing step, such as shrinking; "" while seeds are running
 	Detail       string        // progress of the step in Doing
+	Runs         string        // a line for each run of real processes that is in progress, with what it is doing
 }
 
 // ErrScenarios means that the requested scenarios are invalid, or that this build of Pestle
@@ -132,6 +135,7 @@ type fleet struct {
 
 	stopError string // the harness error that stopped the campaign
 	pace      pace
+	activity  activity
 	published Status
 	regroupAt int64 // number of failed runs at which Progress.Findings is computed again
 }
@@ -366,6 +370,8 @@ func (f *fleet) takeResult(j job, r result.Record) (more bool, err error) {
 	if r.Counts() {
 		f.progress.Now++
 		f.pace.last, f.pace.oneRun = time.Since(f.began), time.Duration(r.Worked)
+		f.pace.finished++
+		f.pace.worked += time.Duration(r.Worked)
 		f.pace.perRun = f.pace.last / time.Duration(f.progress.Now)
 		f.progress.PerRun = f.pace.perRun
 	}
@@ -475,6 +481,11 @@ func (f *fleet) show(doing, detail string) {
 	p.Running, p.Left = f.capacity.active(), f.pace.left(p.Total-done, p.Elapsed)
 	if p.Running > 1 {
 		p.Left = min(p.Left, f.pace.oneRun*time.Duration(p.Total-done)/time.Duration(p.Running))
+	}
+	now, active := time.Now(), f.activity.list()
+	p.Runs = describeRuns(active, len(f.Scenarios) > 1, now)
+	if len(f.sweeps) == 0 && !slices.ContainsFunc(f.Scenarios, func(s Source) bool { return worlds.IsSimulated(s.World) }) {
+		p.Left = cmp.Or(f.pace.timeLeft(active, p.Total-done, now), p.Left)
 	}
 	if f.Budget > 0 {
 		p.Left = min(p.Left, max(0, f.Budget-p.Elapsed))

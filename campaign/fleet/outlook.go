@@ -108,6 +108,9 @@ func (f *fleet) preflight() (Outlook, error) {
 			o.Adapts = false
 			notes = append(notes, "runs could share "+shared+", so they run one at a time. If they do not, set --parallel.")
 		}
+		if note := s.permissionNote(f.Settings, sample); note != "" {
+			notes = append(notes, note)
+		}
 		ownContainers := s.inContainers() && sample.Compose == nil && scenarios.Own(sample.Target)
 		o.onlyOwnContainers = o.onlyOwnContainers && ownContainers
 		o.hasProject = o.hasProject || sample.Compose != nil
@@ -137,6 +140,9 @@ type pace struct {
 	perRun time.Duration // average time between two finished runs; 0 if unknown
 	oneRun time.Duration // how long a run takes; used only if the campaign adapts
 	last   time.Duration // when the latest run finished, since the start of the campaign
+
+	finished int64         // number of runs that this command has finished
+	worked   time.Duration // the sum of their lengths
 }
 
 // left returns the time that the open runs need, as of a time since the start of the campaign.

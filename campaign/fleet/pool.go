@@ -157,7 +157,15 @@ func (f *fleet) attempt(ctx context.Context, w *worker, j job, s *seat) (t jobRe
 		}
 	}
 	began := time.Now()
-	a, err := w.ask(ctx, j, f.bounds[j.Scenario], func(p pulse) { f.capacity.observe(s, p) })
+	this := run{source.Name, j.Seed}
+	if !worlds.IsSimulated(source.World) && j.Trial == nil { // the others are over before a line could show them
+		f.activity.begin(this, began)
+		defer f.activity.end(this)
+	}
+	a, err := w.ask(ctx, j, f.bounds[j.Scenario], func(p pulse) {
+		f.capacity.observe(s, p)
+		f.activity.observe(this, p)
+	})
 	if err != nil {
 		w.stop()
 	}

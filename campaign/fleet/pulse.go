@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -30,41 +31,67 @@ type pulse struct {
 	Cost    cost          `json:"cost"` // zero until the run has been measured
 	Starved time.Duration `json:"starved"`
 	Elapsed time.Duration `json:"elapsed"`
+	Doing   string        `json:"doing"` // a phrase, such as "chaos phase"
+	Left    time.Duration `json:"left"`  // the time that the run still needs; 0 if unknown
 }
 
 // cost is what one run needs, or what a machine has to offer.
 type cost struct {
-	Cores  float64 `json:"cores"`  // average since the end of the boot phase
+	Cores  float64 `json:"cores"`  // average; see costMeter.add
 	Memory int64   `json:"memory"` // highest resident memory, in bytes
 }
 
-// sendPulses writes pulses for as long as progress is called, and until stop is. It works in the
-// background, so that it never delays the run's main loop.
-func sendPulses(out io.Writer, inContainers bool) (progress func(driver.Progress), stop func()) {
-	var latest atomic.Pointer[driver.Progress]
+// pulser writes a pulse for each piece of news from a run, but at most one in each pulseEvery. It
+// works in the background, so that it never delays the run's main loop.
+type pulser struct {
+	latest atomic.Pointer[news]
+	stop   func()
+}
+
+// news is what a run has last said about itself.
+type news struct {
+	driver.Progress
+	step string // a slow step outside the run's phases, such as a build; "" if the news is Progress
+}
+
+func (s *pulser) progress(p driver.Progress) { s.latest.Store(&news{Progress: p}) }
+
+func (s *pulser) status(text string) {
+	if !strings.HasPrefix(text, "note: ") { // the campaign has printed its own notes
+		s.latest.Store(&news{step: text})
+	}
+}
+
+// sendPulses starts a pulser. The caller must stop it.
+func sendPulses(out io.Writer, inContainers bool, rest forecast) *pulser {
 	ctx, cancel := context.WithCancel(context.Background())
 	var sender sync.WaitGroup
-	sender.Go(func() {
-		var m costMeter
-		if inContainers {
-			m.containers = new(compose.UsageMeter)
-			defer func() { _ = m.containers.Close() }() // it has only read
-		}
-		for wait.Sleep(ctx, pulseEvery) {
-			if p := latest.Swap(nil); p != nil {
-				booted := p.Phase != history.PhaseBoot
-				if booted {
-					m.measure(ctx)
-				}
-				_ = send(out, response{Pulse: &pulse{Booted: booted, Cost: m.cost, Starved: p.Starved, Elapsed: p.Elapsed}}) // the final response reports a broken pipe
-			}
-		}
-	})
-	stop = func() {
+	s := &pulser{stop: func() {
 		cancel()
 		sender.Wait()
-	}
-	return func(p driver.Progress) { latest.Store(&p) }, stop
+	}}
+	sender.Go(func() {
+		m := newCostMeter(inContainers)
+		defer m.close()
+		var p driver.Progress
+		for wait.Sleep(ctx, pulseEvery) {
+			latest := s.latest.Swap(nil)
+			if latest == nil {
+				continue
+			}
+			doing := latest.step
+			if doing == "" {
+				p, doing = latest.Progress, describeProgress(latest.Progress)
+			}
+			booted := p.Phase != "" && p.Phase != history.PhaseBoot
+			if booted && latest.step == "" {
+				m.measure(ctx)
+			}
+			next := pulse{Booted: booted, Cost: m.cost, Starved: p.Starved, Elapsed: p.Elapsed, Doing: doing, Left: rest.left(p, time.Since(m.start.at))}
+			_ = send(out, response{Pulse: &next}) // the final response reports a broken pipe
+		}
+	})
+	return s
 }
 
 // costMeter measures this process, its descendants and its containers.
@@ -72,8 +99,32 @@ type costMeter struct {
 	cost
 	containers *compose.UsageMeter // nil if the run has none
 	calls      int
-	began      time.Time
-	before     time.Duration // CPU time at began
+	start      reading // at the start of the run
+	booted     reading // at the end of its boot phase; zero until then
+}
+
+// reading is the CPU time that has been used by some time.
+type reading struct {
+	at  time.Time
+	cpu time.Duration
+}
+
+func (r reading) coresSince(earlier reading) float64 {
+	return max(0, r.cpu-earlier.cpu).Seconds() / r.at.Sub(earlier.at).Seconds()
+}
+
+func newCostMeter(inContainers bool) *costMeter {
+	m := &costMeter{start: reading{time.Now(), proctree.CPUTime(os.Getpid())}}
+	if inContainers {
+		m.containers = new(compose.UsageMeter)
+	}
+	return m
+}
+
+func (m *costMeter) close() {
+	if m.containers != nil {
+		_ = m.containers.Close() // it has only read
+	}
 }
 
 // measure updates the cost. While the engine reports no usage, the cost stays unknown, and the run
@@ -84,15 +135,20 @@ func (m *costMeter) measure(ctx context.Context) {
 	if !due {
 		return
 	}
-	cpu, memory, known := m.read(ctx)
-	switch {
-	case !known:
-	case m.began.IsZero():
-		m.began, m.before = time.Now(), cpu
-	default:
-		m.Cores = max(0, cpu-m.before).Seconds() / time.Since(m.began).Seconds()
-		m.Memory = max(m.Memory, memory)
+	if cpu, memory, known := m.read(ctx); known {
+		m.add(reading{time.Now(), cpu}, memory)
 	}
+}
+
+// add updates the cost with a reading after the boot. The boot counts too if it was the costlier
+// part, because faults restart the brokers, and a JVM needs far more CPU time to start than to serve.
+func (m *costMeter) add(now reading, memory int64) {
+	if m.booted.at.IsZero() {
+		m.booted = now
+		return
+	}
+	m.Cores = max(now.coresSince(m.booted), now.coresSince(m.start))
+	m.Memory = max(m.Memory, memory)
 }
 
 func (m *costMeter) read(ctx context.Context) (cpu time.Duration, memory int64, known bool) {

@@ -153,7 +153,11 @@ func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record 
 func recordOfReal(carried campaign.Result, w *runMetrics) result.Record {
 	r := newRecord(carried.Verdict, carried.Run, w)
 	r.Elapsed, r.Version = carried.Run.Elapsed, carried.Run.Environment.Target
-	r.Overloaded = r.Outcome == reports.Inconclusive && w.starved
+	r.TooSlow = r.Outcome == reports.Inconclusive && gap.IsAboutLoad(carried.Run.Reason(carried.Verdict))
+	r.Overloaded = r.TooSlow || r.Outcome == reports.Inconclusive && w.starved
+	if i := slices.IndexFunc(carried.Run.Skipped, isBusyMachine); i >= 0 { // what else is missing follows from it
+		r.Missing = []string{carried.Run.Skipped[i].Reason}
+	}
 	r.OnlyGaps = carried.Verdict.OnlyGaps && carried.Run.Outcome(checker.Verdict{Status: checker.Pass}) == reports.Passed
 	if r.Outcome == reports.Passed || r.OnlyGaps {
 		r.SetWarnings(carried.Run.CampaignWarnings(carried.Verdict))
@@ -162,7 +166,7 @@ func recordOfReal(carried campaign.Result, w *runMetrics) result.Record {
 		}
 	}
 	if s := carried.Run.Subject; s != nil {
-		r.Gaps, r.Version = s.Gaps, s.Version
+		r.Gaps, r.Version = slices.DeleteFunc(slices.Clone(s.Gaps), isBusyMachine), s.Version // the seed is run again
 		r.Rewritten = s.Rewritten
 		r.Unverified = s.Unverified
 		if r.Outcome == reports.Passed || r.Outcome == reports.Failed { // another run may not have got to writing its files
@@ -177,6 +181,8 @@ func recordOfReal(carried campaign.Result, w *runMetrics) result.Record {
 	addFileTrial(&r, carried.Run, carried.Verdict)
 	return r
 }
+
+func isBusyMachine(g gap.Gap) bool { return g.Name == gap.BusyMachine }
 
 // missing returns the reasons why a run is inconclusive: one clause for each property or
 // reachability claim that lacks evidence.

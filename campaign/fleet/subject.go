@@ -190,6 +190,8 @@ func (f *fleet) subjectNotes() (notes []string) {
 // scenario to the preflight.
 func pullImages(ctx context.Context, o *Options) error {
 	o.Scenarios = slices.Clone(o.Scenarios)
+	status, stop := repeatStatus(o.Status, repeatStatusEvery)
+	defer stop()
 	for i, s := range o.Scenarios {
 		if !worlds.Has(s.World, worlds.Images) || o.Merged {
 			continue
@@ -199,11 +201,11 @@ func pullImages(ctx context.Context, o *Options) error {
 			continue
 		}
 		plan, _ := scenarios.Expand(scenario, o.From) // the zero plan has no images
-		if err := compose.PullImages(ctx, plan, nil); err != nil {
+		if err := compose.PullImages(ctx, plan, status); err != nil {
 			return err
 		}
 		if s.Release == "" {
-			o.Scenarios[i].Release, _ = compose.ImageRelease(ctx, plan.Target, nil) // each run meets the same error
+			o.Scenarios[i].Release, _ = compose.ImageRelease(ctx, plan.Target, status) // each run meets the same error
 		}
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"time"
 
 	"pestle/campaign"
@@ -148,18 +149,20 @@ func (s setup) optionsOf(j job, world string) campaign.Options {
 }
 
 // inDir runs a plan in the job's run directory.
-func (b *jobRunner) inDir(ctx context.Context, plan scenarios.Plan, j job, world string, progress func(driver.Progress)) (campaign.Result, error) {
+func (b *jobRunner) inDir(ctx context.Context, plan scenarios.Plan, j job, world string, pulses *pulser) (campaign.Result, error) {
 	o := b.optionsOf(j, world)
 	o.Program = b.program
-	o.Progress = progress
+	if pulses != nil {
+		o.Progress, o.Line = pulses.progress, pulses.status
+	}
 	return campaign.Run(ctx, plan, o)
 }
 
 // runReal runs a plan with real processes or containers.
 func (b *jobRunner) runReal(ctx context.Context, plan scenarios.Plan, j job) (result.Record, error) {
-	progress, stop := sendPulses(b.out, b.Scenarios[j.Scenario].inContainers())
-	defer stop()
-	carried, err := b.inDir(ctx, plan, j, b.Scenarios[j.Scenario].World, progress)
+	pulses := sendPulses(b.out, b.Scenarios[j.Scenario].inContainers(), newForecast(plan))
+	defer pulses.stop()
+	carried, err := b.inDir(ctx, plan, j, b.Scenarios[j.Scenario].World, pulses)
 	if err != nil {
 		return result.Record{}, err
 	}
@@ -167,7 +170,8 @@ func (b *jobRunner) runReal(ctx context.Context, plan scenarios.Plan, j job) (re
 		return result.Record{}, fmt.Errorf("interrupted: %w", ctx.Err())
 	}
 	var w runMetrics
-	if err := w.observeSaved(filepath.Join(b.Dir, j.Keep)); err != nil && carried.Outcome != reports.HarnessError {
+	mayLackHistory := carried.Outcome == reports.HarnessError || slices.ContainsFunc(carried.Run.Skipped, isBusyMachine)
+	if err := w.observeSaved(filepath.Join(b.Dir, j.Keep)); err != nil && !mayLackHistory {
 		if carried.Outcome == reports.Inconclusive { // the run did not start, and its verdict says why
 			err = errors.New(carried.File.Reason)
 		}
@@ -177,7 +181,7 @@ func (b *jobRunner) runReal(ctx context.Context, plan scenarios.Plan, j job) (re
 	r.Dir = j.Keep
 	if carried.Run.VM != nil && r.Outcome == reports.Failed {
 		r.Repeated = true
-		r.Diverged, err = b.diverges(ctx, plan, carried, progress)
+		r.Diverged, err = b.diverges(ctx, plan, carried, pulses.progress)
 	}
 	return r, err
 }

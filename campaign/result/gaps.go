@@ -1,6 +1,9 @@
 package result
 
 import (
+	"fmt"
+	"slices"
+
 	"pestle/checker"
 	"pestle/reports"
 )
@@ -29,12 +32,24 @@ func addMissedFaults(list []Scenario) {
 	}
 }
 
-// advice returns the advice of the first inconclusive run that has any.
-func (s *summary) advice() string {
+// advice returns the advice of the first inconclusive run that has any. A run that was too slow comes
+// first, because it may lack other evidence only for that reason. workers is the most runs at once.
+func (s *summary) advice(workers int) string {
+	if slices.ContainsFunc(s.records, func(r *Record) bool { return r.TooSlow }) {
+		return slowAdvice(workers)
+	}
 	for _, r := range s.records {
 		if r.Outcome == reports.Inconclusive && r.Advice != "" {
 			return r.Advice
 		}
 	}
 	return ""
+}
+
+func slowAdvice(workers int) string {
+	const slow = "the system or the machine was too slow for this scenario. "
+	if workers > 1 {
+		return fmt.Sprintf(slow+"Up to %d runs shared the machine, so repeat the campaign with --parallel %d", workers, workers/2)
+	}
+	return slow + "Repeat the campaign with --parallel 1 on a quieter machine, or see the logs of the run"
 }

@@ -26,6 +26,7 @@ type Record struct {
 
 	CutOff     CutOff `json:"cut_off,omitempty"`    // what ended the run early, if anything; see Counts
 	Overloaded bool   `json:"overloaded,omitempty"` // the run is inconclusive, and its processes waited for a CPU
+	TooSlow    bool   `json:"too_slow,omitempty"`   // the run is inconclusive, because the system or the machine was too slow for the scenario
 
 	PlanHash  string `json:"plan_hash,omitempty"`
 	TraceHash string `json:"trace_hash,omitempty"` // hash of the trace; simulation only

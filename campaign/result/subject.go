@@ -65,13 +65,28 @@ func (c Campaign) ReuseNote() string {
 	return note
 }
 
-// printHazards prints a line with the tested hazards, and one with the others.
+// printHazards prints a line with the tested hazards, and one with the others. It adds the reason
+// for those that the campaign could not test.
 func printHazards(b *strings.Builder, list reports.Hazards) {
 	if len(list) > 0 {
 		printLine(b, "hazards tested: "+list.Tested())
 	}
 	if untested := list.Untested(); untested != "" {
 		printLine(b, "hazards not tested: "+untested)
+	}
+	var limits []string
+	limited := map[string][]string{}
+	for _, h := range list {
+		if h.Tested || h.Limit == "" {
+			continue
+		}
+		if limited[h.Limit] == nil {
+			limits = append(limits, h.Limit)
+		}
+		limited[h.Limit] = append(limited[h.Limit], h.Name)
+	}
+	for _, limit := range limits {
+		fmt.Fprintf(b, "    %s\n", reports.Wrap(format.Printable(strings.Join(limited[limit], ", ")+": "+limit), 6))
 	}
 }
 
@@ -84,16 +99,29 @@ func printSubject(b *strings.Builder, s *subject.Subject) {
 	if s == nil {
 		return
 	}
-	printLine(b, "tested: "+s.String())
-	var names []string
+	printLine(b, "tested: "+s.String()+shippedImage(s))
 	for _, g := range s.Gaps {
 		if g.Replaced || g.Unproven || g.Name == subject.StepFaults {
 			printLine(b, "not tested: "+g.String())
 		} else {
-			names = append(names, g.Name)
+			printLine(b, "not tested: "+describeGap(g))
 		}
 	}
-	if names != nil {
-		printLine(b, "not tested: "+strings.Join(names, ", ")+"; the report says why")
+}
+
+// describeGap returns the reason of a gap that does not affect the result. Its name is a code, so it
+// comes last. The report has the ways to test it.
+func describeGap(g subject.Gap) string {
+	return strings.TrimSuffix(g.Sentence(), ".") + " (" + g.Name + ")"
+}
+
+// shippedImage returns a phrase that names target.image, or "". The image may hold another product
+// that speaks the system's protocol, as Valkey does for Redis.
+func shippedImage(s *subject.Subject) string {
+	for _, p := range s.Parts {
+		if name, isImage := strings.CutPrefix(p.Name, "image "); isImage && !p.Installed {
+			return ", in the image " + name
+		}
 	}
+	return ""
 }

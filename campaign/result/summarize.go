@@ -73,7 +73,7 @@ func Summarize(about About, records []Record) Campaign {
 	c.FaultSummary = faultSummary(s.records)
 	c.Findings = s.findings()
 	c.Inconclusive = s.reasons(func(r *Record) []string { return r.Missing })
-	c.Advice = s.advice()
+	c.Advice = s.advice(about.Throughput.Workers)
 	c.HarnessErrors = s.reasons(func(r *Record) []string {
 		if r.Outcome != reports.HarnessError {
 			return nil

@@ -11,7 +11,9 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/gap"
 	"pestle/reports"
+	"pestle/reports/subject"
 	"pestle/scenarios"
 )
 
@@ -279,6 +281,49 @@ func TestSummary(t *testing.T) {
 	} {
 		if !strings.Contains(b.String(), line) {
 			t.Errorf("the summary lacks %q:\n%s", line, b.String())
+		}
+	}
+}
+
+func summaryOf(t *testing.T, a About, records ...Record) string {
+	t.Helper()
+	var b strings.Builder
+	if err := Summary(&b, "out", Summarize(a, records), false); err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(strings.Fields(b.String()), " ")
+}
+
+func TestASlowCampaignIsAdvisedToRunFewerSeedsAtOnce(t *testing.T) {
+	a := about(2)
+	a.Throughput.Workers = 4
+	lacksBacklog := Record{Scenario: "tiny", Seed: 1, Outcome: reports.Inconclusive, Missing: []string{"no backlog"}, Advice: "add a backlog"}
+	slow := lacksBacklog
+	slow.Seed, slow.TooSlow = 2, true
+	if text := summaryOf(t, a, lacksBacklog); !strings.Contains(text, "hint Add a backlog.") {
+		t.Errorf("without a slow run: %s", text)
+	}
+	if text := summaryOf(t, a, lacksBacklog, slow); !strings.Contains(text, "with --parallel 2.") {
+		t.Errorf("with a slow run: %s", text)
+	}
+}
+
+func TestTheSummaryExplainsItsGapsAndKnownBugs(t *testing.T) {
+	a := about(1)
+	a.Scenarios[0].Subject = &subject.Subject{
+		System: "redis", Version: "8.1.0", Parts: []subject.Part{{Name: "image valkey/valkey:8", Digest: "1"}},
+		Gaps: []subject.Gap{gap.New(gap.Partial, "power-loss-model", "no write was torn")},
+	}
+	r := failing([]string{loss})[0]
+	r.Violations[0].Bug = "nats-7549"
+	r.Hazards = []checker.Hazard{{Name: checker.HazardPowerLoss, Limit: "It needs root."}, {Name: checker.HazardSyncError, Limit: "It needs root."}}
+	text := summaryOf(t, a, r)
+	for _, want := range []string{
+		"in the image valkey/valkey:8", "not tested: No write was torn (power-loss-model)", "power-loss, sync-error: It needs root.",
+		"the known bug nats-7549", "--set avoid=all",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the summary lacks %q: %s", want, text)
 		}
 	}
 }

@@ -194,7 +194,8 @@ func finding(b *strings.Builder, dir string, number int, f Finding) {
 	}
 	fmt.Fprintf(b, "\nfinding %d  %s: %s (fingerprint %s)\n  rate      %s\n", number, f.Property, format.Printable(f.Cause), format.Printable(f.Fingerprint), f.Rate)
 	if f.Bug != "" {
-		fmt.Fprintf(b, "  known     %s\n", format.Printable(f.Known().String()))
+		fmt.Fprintf(b, "  known     %s\n", format.Printable("This is the known bug "+f.Known().String()))
+		b.WriteString("            To test past it, add --set avoid=all, which leaves out the known triggers that the scenario lists.\n")
 	}
 	for _, need := range f.Needs {
 		fmt.Fprintf(b, "  seen      %s\n", format.Printable(need.String()))

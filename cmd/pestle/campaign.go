@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -90,6 +91,7 @@ In the process and docker worlds, the first run measures its CPU time and memory
 and as many others start as fit. Fewer run at once after a broker has waited for a
 CPU. Runs that could share something, such as an application's store or an existing
 cluster, go one at a time, and the campaign says so. --parallel fixes the number.
+About every 25 s, the campaign prints what each of these runs is doing.
 
 --shard 2/4 runs the second quarter of the seeds; combine the four shards with
 pestle merge. --kubernetes N runs nothing and prints a manifest with two Jobs: one
@@ -191,8 +193,9 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 	if f.sweeps {
 		header = fmt.Sprintf("%s: learning the file operations, and trying a fault at each, writing to %s", strings.Join(args, " "), f.out)
 	}
+	printHeader := sync.OnceFunc(func() { show.line("%s", header) })
 	if f.parts != nil {
-		show.line("%s", header)
+		printHeader()
 	}
 	workers := f.workers(sources)
 	var unmeasured int64 // number of simulated runs whose duration is still to be announced
@@ -203,8 +206,12 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 		Reproduce: func(s fleet.Source, seed uint64) string {
 			return reproduce(s.File, seed, runFlags{world: s.World, set: slices.DeleteFunc(slices.Clone(f.set), selectsTrials)})
 		},
+		Status: func(text string) {
+			printHeader()
+			show.line("%s", text)
+		},
 		Starting: func(o fleet.Outlook) {
-			show.line("%s", header)
+			printHeader()
 			for _, note := range o.Notes {
 				show.line("note: %s", reports.Wrap(note, len("note: ")))
 			}
@@ -230,7 +237,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 		},
 		Failed: func(v result.Violation, command string) {
 			if v.Bug != "" {
-				v.Cause += " (known bug " + v.Bug + ")"
+				v.Cause += " (known bug " + v.Bug + "; --set avoid=all leaves out the known triggers that the scenario lists)"
 			}
 			show.line("fail: %s: %s\n      %s", v.Property, v.Cause, command)
 		},

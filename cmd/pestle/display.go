@@ -31,6 +31,8 @@ type display struct {
 	dir   string   // the directory of the run, as the user would type it; "" if the run is not kept
 	found []string // the fingerprints of the findings that have been printed
 	waits waitLog
+
+	listed time.Duration // the age of the campaign when a terminal last got the lines of its runs
 }
 
 func newDisplay(out io.Writer) *display {
@@ -46,6 +48,10 @@ const (
 	briefDelay    = time.Minute
 	briefInterval = 3 * time.Minute
 )
+
+// campaignInterval is the time between two permanent reports of a campaign's progress. It leaves a busy
+// machine some room to print one every 30 s.
+const campaignInterval = 25 * time.Second
 
 // newRunDisplay returns the display for a single run.
 func newRunDisplay(out io.Writer, verbose bool) *display {
@@ -173,8 +179,8 @@ func countFaultsLeft(p driver.Progress) string {
 // campaign shows a campaign's progress. Updates are rate-limited.
 func (d *display) campaign(p fleet.Progress) {
 	now, interval := time.Now(), d.Interval()
-	if !d.Terminal { // a log gets fewer lines the longer the campaign runs
-		interval = min(max(p.Elapsed/2, briefDelay/2), briefInterval)
+	if !d.Terminal {
+		interval = campaignInterval
 	}
 	if now.Sub(d.Shown) < interval && p.Doing == d.phase {
 		return
@@ -188,8 +194,18 @@ func (d *display) campaign(p fleet.Progress) {
 		d.Redraw(text)
 		return
 	}
+	if p.Runs != "" && d.Terminal && p.Elapsed >= d.listed+campaignInterval { // several lines cannot be redrawn
+		d.listed = p.Elapsed
+		d.Redraw(campaignProgress(p))
+		d.Line("%s", indentRuns(p.Runs))
+	}
 	d.Redraw(campaignProgress(p))
+	if p.Runs != "" && !d.Terminal {
+		d.Line("%s", indentRuns(p.Runs))
+	}
 }
+
+func indentRuns(lines string) string { return "  " + strings.ReplaceAll(lines, "\n", "\n  ") }
 
 // campaignProgress returns the progress line of a campaign that is running seeds.
 func campaignProgress(p fleet.Progress) string {

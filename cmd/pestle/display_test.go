@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"pestle/campaign/fleet"
 	"pestle/run"
 	"pestle/run/driver"
 )
@@ -27,6 +29,22 @@ func TestTheProgressLineCountsTheFaultInProgress(t *testing.T) {
 		if got := waitingFor(progress); got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
+	}
+}
+
+func TestACampaignListsItsRunsAtLeastEvery30Seconds(t *testing.T) {
+	for _, terminal := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			var out strings.Builder
+			d := newDisplay(&out)
+			d.Terminal = terminal
+			for began := time.Now(); time.Since(began) < 10*time.Minute; time.Sleep(time.Second) {
+				d.campaign(fleet.Progress{Total: 4, Elapsed: time.Since(began), Runs: "seed 1, 9 s: chaos phase\nseed 2, 3 s: boot phase"})
+			}
+			if n := strings.Count(out.String(), "\n  seed 1, 9 s: chaos phase\n  seed 2, 3 s: boot phase\n"); n < 20 || n > 25 {
+				t.Errorf("on a terminal: %t; the runs were listed %d times in 10 minutes", terminal, n)
+			}
+		})
 	}
 }
 

@@ -80,6 +80,7 @@ type Options struct {
 type Progress struct {
 	run.Progress
 	Elapsed, Total time.Duration // Total is the sum of the plan's phases, or 0 with standard faults; a run that waits for its brokers can exceed it
+	PlanTime       time.Duration // how far the chaos phase has come on the clock of the plan's fault times
 	Planned        int           // number of faults in the plan
 	Starved        time.Duration // time for which brokers have waited for a CPU, summed over the brokers
 	Skipped        time.Duration // idle time that has been skipped; Elapsed is real time, and does not have it
@@ -372,6 +373,7 @@ func (l *runner) reportProgress() {
 		return
 	}
 	p := Progress{Progress: l.machine.Progress(), Elapsed: runclock.RealSince(l.began), Planned: len(l.Plan.Faults), Starved: l.starved, Skipped: skipped()}
+	p.PlanTime = time.Duration(l.machine.PlanTime())
 	if l.Plan.Standard == nil {
 		phases := l.Plan.Phases
 		p.Total = time.Duration(phases.WarmUpWithin + l.Plan.ExpectedChaos() + phases.DrainWithin)

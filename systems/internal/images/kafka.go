@@ -2,6 +2,7 @@ package images
 
 import (
 	"cmp"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"maps"
@@ -217,9 +218,10 @@ func (b *broker) kafkaUsers(mechanism, jaas string) (users []account) {
 	return users
 }
 
+const clusterID = "cGVzdGxlLXBlc3RsZS0wMQ" // any 16 bytes
+
 // kafkaRecipe passes the properties of an installed broker as variables.
 func kafkaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, error) {
-	const clusterID = "cGVzdGxlLXBlc3RsZS0wMQ" // any 16 bytes
 	switch {
 	case t.Settings["controller"] == "apart":
 		return Recipe{}, errors.New("target.settings.controller must be brokers")
@@ -232,8 +234,7 @@ func kafkaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, erro
 	o := options{}.addLines(kafka.New(t).Configuration(n, at))
 	r, prefix := Recipe{Data: at.Dir, Env: map[string]string{"CLUSTER_ID": clusterID}}, "KAFKA_"
 	if isBitnami(t.Image) {
-		r, prefix = Recipe{Data: "/bitnami/kafka", Env: map[string]string{"KAFKA_KRAFT_CLUSTER_ID": clusterID, "KAFKA_ENABLE_KRAFT": "yes", "ALLOW_PLAINTEXT_LISTENER": "yes"}}, "KAFKA_CFG_"
-		delete(o, "log.dirs")
+		r, prefix = bitnamiKafka(t, o, at), "KAFKA_CFG_"
 	} else if repository(t.Image) == "cp-server" {
 		o.addLines(fmt.Sprintf("confluent.license.topic.replication.factor=%d\nconfluent.balancer.enable=false", t.Copies()))
 	}
@@ -244,7 +245,33 @@ func kafkaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, erro
 		}
 	}
 	for key := range o {
+		if isBitnami(t.Image) && strings.ContainsAny(key, "-_") {
+			return r, fmt.Errorf("target.flags cannot set %s, because Bitnami's variables have no way to write - or _ in a key", key)
+		}
 		r.Env[prefix+strings.NewReplacer(".", "_", "_", "__", "-", "___").Replace(strings.ToUpper(key))] = o.get(key)
 	}
 	return r, nil
+}
+
+// bitnamiKafka returns the variables that Bitnami's entry script needs, and adapts the properties to
+// it. From Kafka 4 on, the script formats the storage for a dynamic quorum, which rules out static voters.
+func bitnamiKafka(t target.Target, properties options, at systems.Site) Recipe {
+	r := Recipe{Data: "/bitnami/kafka", Env: map[string]string{
+		"KAFKA_CLUSTER_ID": clusterID, "KAFKA_KRAFT_CLUSTER_ID": clusterID, "KAFKA_ENABLE_KRAFT": "yes", "ALLOW_PLAINTEXT_LISTENER": "yes",
+	}}
+	delete(properties, "log.dirs")
+	if t.Version != "" && systems.Before(t.Version, "4.0") {
+		r.Env["KAFKA_KRAFT_VERSION"] = "0" // a later script would give Kafka 3.9 a dynamic quorum too
+		return r
+	}
+	var servers, voters []string
+	for _, n := range at.Nodes {
+		directoryID := base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "pestle-voter-%03d", n.Number)) // any 16 bytes
+		servers = append(servers, n.Peer)
+		voters = append(voters, fmt.Sprintf("%d@%s:%s", n.Number, n.Peer, directoryID))
+	}
+	delete(properties, "controller.quorum.voters")
+	properties.addLines("controller.quorum.bootstrap.servers=" + strings.Join(servers, ","))
+	r.Env["KAFKA_INITIAL_CONTROLLERS"] = strings.Join(voters, ",")
+	return r
 }

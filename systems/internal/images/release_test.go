@@ -76,3 +76,18 @@ func TestVendorsImagesKeepTheirUserAndEntryPoint(t *testing.T) {
 		}
 	}
 }
+
+func TestBitnamisKafkaGetsTheQuorumThatItsScriptFormats(t *testing.T) {
+	for release, dynamic := range map[string]bool{"3.9.0": false, "4.0.0": true, "4.3.1": true, "": true} {
+		env := firstRecipe(t, target.Target{Kind: "kafka", Nodes: 3, Image: "bitnami/kafka", Version: release}).Env
+		for variable, wanted := range map[string]bool{
+			"KAFKA_CFG_CONTROLLER_QUORUM_VOTERS":            !dynamic,
+			"KAFKA_CFG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS": dynamic,
+			"KAFKA_INITIAL_CONTROLLERS":                     dynamic,
+		} {
+			if listsAll := strings.Count(env[variable], ":"+peerPort) == 3; listsAll != wanted {
+				t.Errorf("release %q gets %s=%s", release, variable, env[variable])
+			}
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package fleet
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// This file follows the runs of real processes that are in progress, for the campaign's progress line
+// and its estimate.
+
+// activity holds the latest news of each run in progress. The zero value is ready to use.
+type activity struct {
+	mu   sync.Mutex
+	runs map[run]activeRun
+}
+
+// activeRun is a run in progress.
+type activeRun struct {
+	run
+	began time.Time
+	doing string        // see pulse.Doing
+	left  time.Duration // see pulse.Left
+}
+
+func (a *activity) begin(r run, now time.Time) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.runs == nil {
+		a.runs = map[run]activeRun{}
+	}
+	a.runs[r] = activeRun{run: r, began: now, doing: settingUp}
+}
+
+func (a *activity) observe(r run, p pulse) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if known, active := a.runs[r]; active {
+		known.doing, known.left = p.Doing, p.Left
+		a.runs[r] = known
+	}
+}
+
+func (a *activity) end(r run) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.runs, r)
+}
+
+// list returns the runs in progress, in the order of their seeds.
+func (a *activity) list() []activeRun {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.SortedFunc(maps.Values(a.runs), func(x, y activeRun) int {
+		return cmp.Or(cmp.Compare(x.seed, y.seed), cmp.Compare(x.scenario, y.scenario))
+	})
+}
+
+// describeRuns returns a line for each run. named says whether the lines need the scenario.
+func describeRuns(runs []activeRun, named bool, now time.Time) string {
+	var lines []string
+	for _, r := range runs {
+		line := fmt.Sprintf("seed %d, %.0f s: %s", r.seed, now.Sub(r.began).Seconds(), r.doing)
+		if named {
+			line = r.scenario + ", " + line
+		}
+		lines = append(lines, line)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// timeLeft estimates the time until open runs have ended, of which some are in progress. The others
+// take as long as the finished ones have, and as those in progress will. It returns 0 if no run in
+// progress knows its end.
+func (p pace) timeLeft(runs []activeRun, open int64, now time.Time) time.Duration {
+	var work, longest time.Duration
+	lengths, known := p.worked, p.finished
+	for _, r := range runs {
+		if r.left > 0 {
+			work += r.left
+			longest = max(longest, r.left)
+			lengths += now.Sub(r.began) + r.left
+			known++
+			open--
+		}
+	}
+	if longest == 0 {
+		return 0
+	}
+	oneRun := lengths / time.Duration(known)
+	if open > 0 {
+		work += oneRun * time.Duration(open)
+		longest = max(longest, oneRun)
+	}
+	return max(longest, work/time.Duration(len(runs)))
+}
