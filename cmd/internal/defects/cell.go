@@ -25,6 +25,8 @@ func (c cell) needsUnlimitedBuild() bool { return c.usesTiny() && c.way.inContai
 // whyImpossible returns the reason why the cell cannot exist, or "".
 func (c cell) whyImpossible() string {
 	switch {
+	case c.row.needsFilePoint && !c.way.hasFilePoints:
+		return "Only process and sweep can kill a broker at a file operation; the other ways can miss `" + c.row.name + "` although they claim its hazard."
 	case c.row.nodes > 1:
 		return c.way.noCluster
 	case c.row.own == nil:

@@ -235,3 +235,13 @@ func TestABugBeyondAFunctionsBodyIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestADefectAtAFileOperationHasOnlyTheWaysThatSeeIt(t *testing.T) {
+	cells, err := selectCells([]string{"rewrites-in-place/*"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := fmt.Sprint(cells), "[rewrites-in-place/process rewrites-in-place/sweep]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

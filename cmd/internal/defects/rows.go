@@ -10,6 +10,8 @@ type row struct {
 	shows  string // the property that the defect violates, if another violation must not count; or ""
 	nodes  int
 
+	needsFilePoint bool // the defect shows only if a fault meets one file operation
+
 	// A row has one broker or both. A way takes the tiny broker if it can run that.
 	tiny *tinyBroker
 	own  *ownBroker
@@ -68,7 +70,7 @@ var rows = []row{
 	},
 	{
 		name: "rewrites-in-place", group: "storage", about: "At a start, it writes a pid file, empties its journal, and writes the journal back.",
-		hazard: "node-crash", shows: "no-data-loss", nodes: 1, tiny: tiny("rewrites-in-place"),
+		hazard: "node-crash", shows: "no-data-loss", nodes: 1, needsFilePoint: true, tiny: tiny("rewrites-in-place"),
 	},
 	{
 		name: "stop-drops-held", group: "storage", about: "In a graceful stop, it drops the messages that consumers hold.",

@@ -18,6 +18,7 @@ type way struct {
 	inContainers bool // it runs no system file, so the tiny broker needs a build that has no limits for beanstalkd
 
 	drawsEpisodes bool // each seed tests other combinations with real processes, so a defect gets several
+	hasFilePoints bool // it can start a fault at a file operation
 
 	noTiny    string // why it cannot test the tiny broker, or ""
 	noCluster string // why it cannot test several nodes, or ""
@@ -39,11 +40,11 @@ var ways = []way{
 		name: "sim", run: (*trial).simulate, method: fmt.Sprintf("`pestle campaign hazards --world sim`; a defect gets up to %d seeds", simulatedSeeds),
 		noTiny: "The simulator runs only Pestle's broker, which has no planted bug for this row.",
 	},
-	{name: "process", run: (*trial).runProcesses, drawsEpisodes: true, method: "`pestle campaign hazards --world process` as root; the tiny broker gets the same faults through a system file"},
+	{name: "process", run: (*trial).runProcesses, hasFilePoints: true, drawsEpisodes: true, method: "`pestle campaign hazards --world process` as root; the tiny broker gets the same faults through a system file"},
 	{name: "docker", inContainers: true, run: (*trial).runContainers, drawsEpisodes: true, method: "`pestle campaign hazards --world docker --set " + permission + "`"},
 	{name: "compose", inContainers: true, run: (*trial).testProject, drawsEpisodes: true, method: "the scenario that `pestle init` writes for a Compose file with the broker, and the same `--set`"},
 	{
-		name: "sweep", run: (*trial).sweep, method: fmt.Sprintf("`faults: files`, until the first finding or for %d runs", sweepRuns),
+		name: "sweep", run: (*trial).sweep, hasFilePoints: true, method: fmt.Sprintf("`faults: files`, until the first finding or for %d runs", sweepRuns),
 		noCluster: "A sweep tests one node.",
 	},
 	{name: "existing", run: (*trial).testExisting, drawsEpisodes: true, method: "`faults: hazards` on running brokers, with commands to kill, start, pause and resume them"},
