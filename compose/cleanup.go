@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"syscall"
 	"time"
 
 	"pestle/internal/wait"
@@ -53,7 +54,7 @@ func (g *podGroup) killAll() error {
 	ctx, cancel := context.WithTimeout(context.Background(), callWithin)
 	defer cancel()
 	g.disks.release(ctx)
-	_ = parallel(g.pods, func(p *pod) error { return g.engine.api.ContainerKill(ctx, p.process.id, "KILL") }) // most have exited
+	_ = parallel(g.pods, func(p *pod) error { return p.process.send(ctx, syscall.SIGKILL) }) // most have exited
 	return g.disconnect()
 }
 
@@ -63,6 +64,9 @@ func (g *podGroup) disconnect() error {
 	g.cancel()
 	for _, p := range g.pods {
 		errs = append(errs, p.close())
+	}
+	if g.clients != nil {
+		errs = append(errs, g.clients.close())
 	}
 	g.background.Wait()
 	if g.evidence != nil {

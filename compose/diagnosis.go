@@ -93,7 +93,7 @@ func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 	h.pods = append(h.pods, trial)
 	ctx, cancel := uncancelable(ctx)
 	defer cancel()
-	err = h.objects.startAgent(ctx, trial)
+	err = h.objects.startAgent(ctx, trial, nil)
 	if d.Remote = errors.Is(err, errOtherClock); err != nil && !d.Remote {
 		if trial.log == nil { // no container was created, so there is no log
 			return fmt.Errorf("start a network agent: %w", err)

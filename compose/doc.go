@@ -1,11 +1,10 @@
-// Package compose implements the Docker world. It runs every process of a run in a
-// container with its own network namespace, injects faults, and removes everything
-// afterwards.
+// Package compose implements the Docker world. It runs the processes of a run in containers, injects
+// faults, and removes everything afterwards.
 //
-// Each process is a pod of two containers. The agent container owns the network namespace
-// and its address, and runs `pestle agent`, which injects network faults. The unprivileged
-// process container joins that namespace, so it can be killed and restarted while the
-// address and the network faults persist.
+// A full pod has two containers. The agent container owns the network namespace and its address, and
+// runs `pestle agent`, which injects network faults. The unprivileged process container joins that
+// namespace, so it can be killed and restarted while the address and the network faults persist.
+// Pestle's own programs get less if their faults allow it; see package placement.
 //
 // A podGroup controls the pods of a run. Three hosts build on it:
 //
@@ -18,7 +17,7 @@
 // is always the user's Compose project. Pestle's own image, network and volumes are runObjects.
 //
 // The package touches only Docker objects with the label pestle.run that belong to its own
-// run or to a run whose harness is dead. It checks no properties and does not decide when
+// run or campaign, or to a run whose harness is dead. It checks no properties and does not decide when
 // faults start.
 //
 //	engine, err := compose.Connect(ctx)

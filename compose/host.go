@@ -69,12 +69,22 @@ func (h *Host) connect(ctx context.Context) error {
 	return err
 }
 
-// Pid implements driver.Host. It returns 0 if the engine runs on another machine.
+// Pid implements driver.Host. It returns 0 if the engine runs on another machine, or the process under
+// a supervisor.
 func (h *Host) Pid(ctx context.Context, process string) int {
-	if p, pid, err := h.pidOf(ctx, process); err == nil && runsHere(pid, p.process.id) {
-		return pid
+	p, err := h.pod(process)
+	if err != nil || p.process.supervision != nil || p.process.isDown() {
+		return 0
 	}
-	return 0
+	if known := int(p.pid.Load()); runsHere(known, p.process.id) {
+		return known
+	}
+	_, pid, err := h.pidOf(ctx, process)
+	if err != nil || !runsHere(pid, p.process.id) {
+		return 0
+	}
+	p.pid.Store(int64(pid))
+	return pid
 }
 
 // Close removes every Docker object of the run and waits until they are gone.

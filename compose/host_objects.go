@@ -36,7 +36,7 @@ func (h *Host) createShared(ctx context.Context) error {
 	}
 	return parallel([]func() error{
 		func() (err error) {
-			o.image, err = h.engine.importImage(ctx, h.connection.program, run, o.labels)
+			o.image, err = h.engine.provideImage(ctx, h.connection.program, run, o.labels)
 			return err
 		},
 		func() (err error) {
@@ -52,7 +52,7 @@ func (h *Host) createShared(ctx context.Context) error {
 func (h *Host) makeVolumes(ctx context.Context) error {
 	dirs := map[string]string{"history": "history", "state": "state", "quiet": quiet.Dir}
 	for _, p := range h.layout.Processes {
-		if p.Role == faults.Broker {
+		if p.Role == faults.Broker && !h.isInstalled(p) {
 			dirs[p.Name] = filepath.Join(rundir.DataDir, p.Name)
 		}
 	}

@@ -30,11 +30,11 @@ const (
 // importImage creates the run's image from the binary and the run directory's mount points.
 // It returns the image's name.
 func (e *Engine) importImage(ctx context.Context, program, run string, labels map[string]string) (string, error) {
-	sum, err := hashFile(program)
+	tag, err := tagOf(program)
 	if err != nil {
 		return "", fmt.Errorf("create the image: %w", err)
 	}
-	name := fmt.Sprintf("pestle-%s:%x", run, sum[:6])
+	name := "pestle-" + run + ":" + tag
 	content, w := io.Pipe()
 	go func() { w.CloseWithError(writeImage(w, program)) }()
 	changes := []string{fmt.Sprintf("ENTRYPOINT [%q]", programPath)}
@@ -104,15 +104,17 @@ func writeImage(w io.Writer, program string) error {
 	return archive.Close()
 }
 
-func hashFile(path string) ([]byte, error) {
-	file, err := os.Open(path)
+// tagOf returns the tag of the images of a program. It changes when the program's file does.
+func tagOf(program string) (string, error) {
+	info, err := os.Stat(program)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	defer file.Close()
-	hash := sha256.New()
-	if _, err := io.Copy(hash, file); err != nil {
-		return nil, err
-	}
-	return hash.Sum(nil), nil
+	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Append(nil, program, " ", info.Size(), info.ModTime().UnixNano()))), nil
+}
+
+// holdsProgram reports whether the image with a name was imported from a program as it is now.
+func holdsProgram(image, program string) bool {
+	tag, err := tagOf(program)
+	return err == nil && strings.HasSuffix(image, ":"+tag)
 }

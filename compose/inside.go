@@ -37,6 +37,8 @@ const (
 	harnessTask  = "harness"
 	residentTask = "resident"
 	disksTask    = "disks"
+
+	supervisorTask = "supervisor"
 )
 
 // argumentSeparator separates the name of a task from its arguments.
@@ -51,6 +53,8 @@ func Inside(ctx context.Context, task, version string, checked func(scenarios.Pl
 		return serveHarness(ctx, version, checked)
 	case residentTask:
 		return serveResident()
+	case supervisorTask:
+		return serveSupervisor()
 	case disksTask:
 		return holder.Serve(duplex{os.Stdin, os.Stdout})
 	}

@@ -167,15 +167,37 @@ func (r *launcher) volumes() []mount.Mount {
 }
 
 // createShared creates Pestle's image and volumes, and the network of a run without a project.
-func (r *launcher) createShared(ctx context.Context) (err error) {
+func (r *launcher) createShared(ctx context.Context) error {
 	ctx, cancel := uncancelable(ctx)
 	defer cancel()
 	// Machines that share an engine may use the same directory.
 	run := runID(filepath.Join(fmt.Sprint(r.owner), r.Dir))
 	r.objects = runObjects{engine: r.engine, run: run, labels: r.owner.labels(run)}
 	o := &r.objects
+	return parallel([]func() error{
+		func() (err error) {
+			o.image, err = r.engine.provideImage(ctx, r.program, o.run, o.labels)
+			return err
+		},
+		func() error { return r.createNetwork(ctx) },
+		func() error { return r.createVolumes(ctx) },
+	}, func(step func() error) error { return step() })
+}
+
+// createNetwork creates the network of a run without a project.
+func (r *launcher) createNetwork(ctx context.Context) (err error) {
+	if r.copy != nil {
+		return nil
+	}
+	o := &r.objects
+	o.subnet, err = r.engine.makeNetwork(ctx, o.name("net"), o.run, o.labels)
+	r.networks, r.task.Subnet = []string{o.name("net")}, o.subnet.Prefix
+	return err
+}
+
+func (r *launcher) createVolumes(ctx context.Context) error {
 	for _, v := range r.volumes() {
-		made, err := r.engine.api.VolumeCreate(ctx, volume.CreateOptions{Name: v.Source, Labels: o.labels})
+		made, err := r.engine.api.VolumeCreate(ctx, volume.CreateOptions{Name: v.Source, Labels: r.objects.labels})
 		if err != nil {
 			return fmt.Errorf("create the volume %s: %w", v.Source, err)
 		}
@@ -183,13 +205,7 @@ func (r *launcher) createShared(ctx context.Context) (err error) {
 			r.runMountpoint = made.Mountpoint
 		}
 	}
-	o.image, err = r.engine.importImage(ctx, r.program, o.run, o.labels)
-	if err != nil || r.copy != nil {
-		return err
-	}
-	o.subnet, err = r.engine.makeNetwork(ctx, o.name("net"), o.run, o.labels)
-	r.networks, r.task.Subnet = []string{o.name("net")}, o.subnet.Prefix
-	return err
+	return nil
 }
 
 func (r *launcher) createHarness(ctx context.Context) error {

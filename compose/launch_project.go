@@ -30,6 +30,9 @@ import (
 // authDir holds the files of target.auth in the containers' run directory. It is not copied out.
 const authDir = "auth"
 
+// projectAgent is the command of an agent in a project, after Pestle's program. Every fault names its peers.
+var projectAgent = []string{"agent", "--subnet=0.0.0.0/0", "--gateway=0.0.0.0"}
+
 func projectError(plan scenarios.Plan, err error) error {
 	if plan.Target.Image != "" {
 		return imageError(err)
@@ -128,7 +131,7 @@ func (r *launcher) createProject(ctx context.Context) error {
 	o := &r.objects
 	site := stack.Site{
 		Name: "pestle-" + o.run, Labels: o.labels, OwnImage: o.image, Images: map[string]stack.Image{},
-		Agent:    []string{"agent", "--subnet=0.0.0.0/0", "--gateway=0.0.0.0"}, // every fault names its peers
+		Agent: projectAgent, Supervisor: supervisorCommand,
 		Producer: []string{programPath, InsideCommand},
 		Program:  stack.Mount{Source: o.programVolume().Source, Target: o.programVolume().Target},
 		Run:      stack.Mount{Source: o.runVolume().Source, Target: runPath}, RunPath: r.runMountpoint,

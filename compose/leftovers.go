@@ -151,11 +151,16 @@ func (e *Engine) Clear(ctx context.Context, wanted func(Run) bool) ([]Run, error
 		if round == rounds {
 			return cleared, errRemaining(runs)
 		}
+		// The containers of other runs may use the image of a campaign, which has no container itself.
+		slices.SortStableFunc(runs, func(a, b Run) int { return cmp.Compare(min(len(b.Containers), 1), min(len(a.Containers), 1)) })
 		for _, r := range runs {
 			if err := e.Remove(ctx, r); err != nil {
 				return cleared, err
 			}
 			cleared = addTo(cleared, r)
+		}
+		if round == 0 && !slices.ContainsFunc(runs, isOfAnotherProcess) { // this process has waited for its requests
+			continue
 		}
 		select {
 		case <-ctx.Done():
@@ -163,6 +168,11 @@ func (e *Engine) Clear(ctx context.Context, wanted func(Run) bool) ([]Run, error
 		case <-time.After(settle):
 		}
 	}
+}
+
+func isOfAnotherProcess(r Run) bool {
+	me, err := self()
+	return err != nil || r.State != Alive || r.Owner != me.labels(r.ID)[labelOwner]
 }
 
 // errRemaining describes the objects that Clear could not remove.
@@ -228,12 +238,18 @@ func (e *Engine) Remove(ctx context.Context, r Run) error {
 			return err
 		})
 	}
+	var removals []func() error
 	for _, name := range r.Networks {
-		errs = append(errs, removeUsed("network "+name, func(ctx context.Context) error { return e.api.NetworkRemove(ctx, name) }))
+		removals = append(removals, func() error {
+			return removeUsed("network "+name, func(ctx context.Context) error { return e.api.NetworkRemove(ctx, name) })
+		})
 	}
 	for _, name := range r.Volumes {
-		errs = append(errs, removeUsed("volume "+name, func(ctx context.Context) error { return e.api.VolumeRemove(ctx, name, false) }))
+		removals = append(removals, func() error {
+			return removeUsed("volume "+name, func(ctx context.Context) error { return e.api.VolumeRemove(ctx, name, false) })
+		})
 	}
+	errs = append(errs, parallel(removals, func(remove func() error) error { return remove() }))
 	if errors.Join(errs...) == nil { // no volume names a loop device any more
 		errs = append(errs, removeContainers(true))
 	}

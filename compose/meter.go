@@ -19,6 +19,9 @@ func (m *meters) Meter(ctx context.Context, process string) (ran, waited time.Du
 	if p.isDown() {
 		return 0, 0
 	}
+	if p.supervision != nil {
+		return p.supervision.meter(ctx)
+	}
 	_ = p.askResident(ctx, func(conn net.Conn) (err error) { // an error leaves the zeros
 		ran, waited, err = resident.Meter(conn)
 		return err

@@ -17,7 +17,9 @@ import (
 	"github.com/docker/docker/api/types/network"
 	"github.com/docker/docker/pkg/stdcopy"
 	"github.com/docker/go-connections/nat"
+	"github.com/hashicorp/yamux"
 
+	"pestle/compose/internal/placement"
 	"pestle/faults"
 	"pestle/faults/agent"
 	"pestle/faults/clock/vdso"
@@ -30,6 +32,7 @@ import (
 // namespace and injects network faults.
 type pod struct {
 	scenarios.Process
+	place     placement.Place
 	address   netip.Addr   // the address that the run assigned, unless Compose created the pod
 	addresses []netip.Addr // its addresses in all networks
 	call      string       // host:port at which the harness reaches the broker's HTTP API
@@ -40,27 +43,41 @@ type pod struct {
 	waking    sync.Mutex                   // keeps a kill and the next start from changing its disks' faults at once
 
 	process      process
+	pid          atomic.Int64        // the latest pid of its container on this machine, which may be out of date
 	limits       container.Resources // the limits that the container has without faults
 	throttled    uint64              // the container's count of throttled CPU periods before the cpu-slow fault
 	activeFaults activeFaults
 	clocks       vdso.Clocks       // clock faults of a third-party broker
 	tmpfs        map[string]string // the options of its container's memory file systems, by path
 	owner        string            // id of the agent's container, which owns the namespace; "" if there is none
+	supervisor   *yamux.Session    // the session with the first process of that container; nil if that is the agent
 	agent        *agent.Client
 	report       agent.Answer // the agent's report of the kernel's features
 	stream       types.HijackedResponse
 	log          *os.File // receives the agent's standard error
 }
 
-// makePod creates both containers of a pod and starts the agent. After an error, Close
+// makePod creates the containers of a pod and starts the agent. After an error, Close
 // removes any containers already created.
 func (o *runObjects) makePod(ctx context.Context, pod *pod, command systems.Command, mounts []mount.Mount) error {
-	if err := o.startAgent(ctx, pod); err != nil {
+	if pod.place != placement.Alone {
+		return o.makeSupervisedPod(ctx, pod, command, mounts)
+	}
+	if err := o.startAgent(ctx, pod, nil); err != nil {
 		return fmt.Errorf("start the network agent of %s: %w", pod.Name, err)
 	}
 	id, err := o.createContainer(ctx, pod, command, mounts)
 	pod.process = process{engine: o.engine, name: pod.Name, id: id, log: o.logPath(pod.Name)}
 	return err
+}
+
+// makeSupervisedPod is makePod for a process that runs in the container of its agent.
+func (o *runObjects) makeSupervisedPod(ctx context.Context, pod *pod, command systems.Command, mounts []mount.Mount) error {
+	if err := o.startAgent(ctx, pod, mounts); err != nil {
+		return fmt.Errorf("start the container of %s: %w", pod.Name, err)
+	}
+	pod.process = process{name: pod.Name, log: o.logPath(pod.Name), supervision: o.supervise(pod.supervisor, command)}
+	return nil
 }
 
 // createContainer creates the container of a process that runs in Pestle's image.
@@ -78,15 +95,27 @@ func (o *runObjects) createContainer(ctx context.Context, pod *pod, command syst
 	return made.ID, nil
 }
 
-// startAgent creates and starts the agent's container and waits for the agent's report.
-func (o *runObjects) startAgent(ctx context.Context, pod *pod) error {
+// startAgent creates and starts the container that owns a pod's network, and waits for the agent's report.
+// The mounts are those of a supervised process.
+func (o *runObjects) startAgent(ctx context.Context, pod *pod, mounts []mount.Mount) error {
 	config := &container.Config{
 		Image: o.image, Cmd: o.subnet.Command(), User: "0:0", Hostname: pod.Name, Labels: o.labels,
 		OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
 	}
-	host := o.hardened(container.HostConfig{
-		NetworkMode: container.NetworkMode(o.network), CapAdd: []string{"NET_ADMIN", "NET_RAW"},
-	})
+	host := o.hardened(container.HostConfig{NetworkMode: container.NetworkMode(o.network), Mounts: mounts})
+	host.LogConfig = container.LogConfig{Type: "none"} // its output is its answers
+	name := o.name(pod.Name)
+	if pod.place == placement.Alone {
+		name += "-pod"
+	} else {
+		config.Cmd = supervisorCommand
+	}
+	if pod.place != placement.Shared {
+		host.CapAdd = []string{"NET_ADMIN", "NET_RAW"}
+	}
+	if pod.place != placement.Alone && o.credential() != nil {
+		host.CapAdd = append(host.CapAdd, "SETUID", "SETGID", "KILL") // its processes have another user
+	}
 	port := nat.Port(fmt.Sprintf("%d/tcp", httpPort))
 	publish := pod.Number > 0 && !o.contained // the HTTP port of a broker, for the harness
 	if publish {
@@ -98,41 +127,39 @@ func (o *runObjects) startAgent(ctx context.Context, pod *pod) error {
 			IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: pod.address.String()},
 			Aliases:    []string{pod.Name},
 		}},
-	}, nil, o.name(pod.Name)+"-pod")
+	}, nil, name)
 	if err != nil {
 		return fmt.Errorf("create the container: %w", err)
 	}
 	pod.owner, pod.call = made.ID, netip.AddrPortFrom(pod.address, httpPort).String()
-	err = o.runAgent(ctx, pod)
+	err = o.runAgent(ctx, pod, o.subnet.Command())
 	if err == nil && publish {
 		pod.call, err = o.engine.published(ctx, made.ID, port)
 	}
 	return err
 }
 
-// runAgent starts the container of a pod's agent, and waits for the agent's report.
-func (o *runObjects) runAgent(ctx context.Context, pod *pod) (err error) {
-	pod.stream, err = o.engine.attach(ctx, pod.owner)
-	if err != nil {
-		return fmt.Errorf("attach to the container: %w", err)
-	}
-	pod.log, err = os.Create(filepath.Join(o.dir, "logs", pod.Name+".agent.log"))
-	if err != nil {
-		return fmt.Errorf("create the log file: %w", err)
-	}
-	out, w := io.Pipe()
-	go func() {
-		_, err := stdcopy.StdCopy(w, pod.log, pod.stream.Reader)
-		w.CloseWithError(err)
-	}()
-	pod.agent = agent.NewClient(struct {
-		io.Reader
-		io.Writer
-	}{out, pod.stream.Conn}, func(a agent.Answer) { fmt.Fprintf(pod.log, "%s: %s\n", a.Op, a.Err) })
+// runAgent starts the container that owns a pod's network, and waits for the agent's report. A supervisor
+// gets the agent's arguments. The container of the shared clients has no agent.
+func (o *runObjects) runAgent(ctx context.Context, pod *pod, args []string) error {
 	started := stream.Now()
-	if err := o.engine.start(ctx, pod.owner); err != nil {
-		return fmt.Errorf("start the container: %w", err)
+	streams, err := o.startOwner(ctx, pod)
+	if err == nil && pod.place != placement.Alone {
+		pod.supervisor, err = yamux.Client(streams, tunnelConfig())
 	}
+	if err != nil || pod.place == placement.Shared {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, callWithin)
+	defer cancel()
+	var requests io.ReadWriter = streams
+	if pod.place == placement.WithAgent {
+		requests, err = pod.startSupervisedAgent(ctx, args)
+		if err != nil {
+			return err
+		}
+	}
+	pod.agent = agent.NewClient(requests, func(a agent.Answer) { fmt.Fprintf(pod.log, "%s: %s\n", a.Op, a.Err) })
 	seen, err := o.engine.api.ContainerInspect(ctx, pod.owner)
 	if err != nil {
 		return fmt.Errorf("look up the container's addresses: %w", err)
@@ -142,12 +169,34 @@ func (o *runObjects) runAgent(ctx context.Context, pod *pod) (err error) {
 			pod.addresses = append(pod.addresses, address)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, callWithin)
-	defer cancel()
 	if pod.report, err = pod.agent.Report(ctx); err != nil {
 		return err
 	}
 	return sameClock(started, pod.report.At, stream.Now())
+}
+
+// startOwner starts the container that owns a pod's network, and returns its standard input and output.
+func (o *runObjects) startOwner(ctx context.Context, pod *pod) (_ io.ReadWriteCloser, err error) {
+	pod.stream, err = o.engine.attach(ctx, pod.owner)
+	if err != nil {
+		return nil, fmt.Errorf("attach to the container: %w", err)
+	}
+	pod.log, err = os.Create(filepath.Join(o.dir, "logs", pod.Name+".agent.log"))
+	if err != nil {
+		return nil, fmt.Errorf("create the log file: %w", err)
+	}
+	out, w := io.Pipe()
+	go func() {
+		_, err := stdcopy.StdCopy(w, pod.log, pod.stream.Reader)
+		w.CloseWithError(err)
+	}()
+	if err := o.engine.start(ctx, pod.owner); err != nil {
+		return nil, fmt.Errorf("start the container: %w", err)
+	}
+	return struct {
+		io.Reader
+		io.WriteCloser
+	}{out, pod.stream.Conn}, nil
 }
 
 // sameClock checks that a container shares this machine's monotonic clock: a time read in
@@ -202,8 +251,11 @@ func (o *runObjects) howItEnded(ctx context.Context, id string) string {
 	}
 }
 
-// close disconnects from the agent, which makes it exit.
+// close disconnects from the agent or the supervisor, which makes it exit.
 func (p *pod) close() error {
+	if p.supervisor != nil {
+		_ = p.supervisor.Close() // it never fails
+	}
 	if p.stream.Conn == nil {
 		return nil
 	}

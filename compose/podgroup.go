@@ -35,6 +35,8 @@ type podGroup struct {
 	evidence   *eventLog
 	chaosBuild bool // the brokers can inject disk, clock and power faults, even if the plan has none
 
+	clients *pod // the supervisor of the clients that need no pod of their own; nil if there are none
+
 	beforeStart func(*pod) error // may be nil
 }
 
@@ -53,7 +55,7 @@ func newPodGroup(o Options) *podGroup {
 
 func (g *podGroup) pod(process string) (*pod, error) {
 	p := g.byName[process]
-	if p == nil || p.process.id == "" {
+	if p == nil || p.process.id == "" && p.process.supervision == nil {
 		return nil, fmt.Errorf("%s has no container in this run", process)
 	}
 	return p, nil

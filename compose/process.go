@@ -28,14 +28,16 @@ const (
 	commandWithin = time.Second // timeout for writing a command to a client's standard input
 )
 
-// process is the container of one process of the run. The container is created once and
-// reused each time the process restarts.
+// process is one process of the run. Its container is created once and reused each time the process
+// restarts, or else keeps running with a supervisor.
 type process struct {
 	engine *Engine
 	name   string // process name, as in the plan
-	id     string // container id
+	id     string // container id; "" with a supervision
 	log    string // path of the log file
 	pipe   string // path of the named pipe that is its standard input, or "" for the engine's stream
+
+	supervision *supervision // nil if it is the first process of its container
 
 	logStart  atomic.Int64      // the size of the log at the latest start
 	startedAt atomic.Int64      // the time of the latest start, in Unix ns
@@ -110,8 +112,7 @@ func (p *process) isDown() bool {
 	return p.incarnation == 0 || p.over
 }
 
-// runIncarnation starts the container, copies its output to the log and waits for it to
-// exit.
+// runIncarnation starts the process, copies its output to the log and waits for it to exit.
 func (p *process) runIncarnation(ctx context.Context, up chan struct{}) driver.Exit {
 	release := runclock.Hold()
 	begun := sync.OnceFunc(func() {
@@ -124,6 +125,22 @@ func (p *process) runIncarnation(ctx context.Context, up chan struct{}) driver.E
 		return driver.Exit{Err: fmt.Errorf("start %s: open its log: %w", p.name, err)}
 	}
 	defer log.Close()
+	if p.supervision != nil {
+		return p.runSupervised(ctx, log, begun)
+	}
+	return p.runContainer(ctx, log, begun)
+}
+
+// noteStart records that the process has just started, and returns the size of its log until then.
+func (p *process) noteStart(log *os.File) (logged int64) {
+	p.startedAt.Store(time.Now().UnixNano())
+	logged, _ = log.Seek(0, io.SeekEnd)
+	p.logStart.Store(logged)
+	return logged
+}
+
+// runContainer runs the process's container to its end. It calls begun once that has started.
+func (p *process) runContainer(ctx context.Context, log *os.File, begun func()) driver.Exit {
 	// Attach and register for the exit before starting the container, so that neither the
 	// first output nor an immediate exit is missed.
 	stream, err := p.engine.attach(ctx, p.id)
@@ -143,9 +160,7 @@ func (p *process) runIncarnation(ctx context.Context, up chan struct{}) driver.E
 	if err := p.engine.start(ctx, p.id); err != nil {
 		return driver.Exit{Err: fmt.Errorf("start %s: %w", p.name, err)}
 	}
-	p.startedAt.Store(time.Now().UnixNano())
-	logged, _ := log.Seek(0, io.SeekEnd)
-	p.logStart.Store(logged)
+	logged := p.noteStart(log)
 	copied := make(chan struct{})
 	go func() {
 		defer close(copied)
@@ -252,14 +267,22 @@ func (p *process) signal(ctx context.Context, s syscall.Signal) error {
 	p.mu.Lock()
 	p.terminated = p.terminated || s == syscall.SIGTERM
 	p.mu.Unlock()
-	err := p.engine.api.ContainerKill(ctx, p.id, fmt.Sprint(int(s)))
-	if errdefs.IsConflict(err) { // the container is not running
-		return fmt.Errorf("send %v to %s: %w", s, p.name, os.ErrProcessDone)
-	}
-	if err != nil {
+	if err := p.send(ctx, s); err != nil {
 		return fmt.Errorf("send %v to %s: %w", s, p.name, err)
 	}
 	return nil
+}
+
+// send sends a signal at once. It returns os.ErrProcessDone if the process is not running.
+func (p *process) send(ctx context.Context, s syscall.Signal) error {
+	if p.supervision != nil {
+		return p.supervision.signal(ctx, s)
+	}
+	err := p.engine.api.ContainerKill(ctx, p.id, fmt.Sprint(int(s)))
+	if errdefs.IsConflict(err) {
+		return os.ErrProcessDone
+	}
+	return err
 }
 
 // await waits until the latest start of the process has succeeded or failed.

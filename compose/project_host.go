@@ -16,6 +16,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 
 	"pestle/compose/internal/outside"
+	"pestle/compose/internal/placement"
 	"pestle/compose/internal/stack"
 	"pestle/faults"
 	"pestle/internal/gap"
@@ -85,7 +86,7 @@ func (h *projectHost) Close() error {
 func (h *projectHost) adoptPods(ctx context.Context) error {
 	add := func(p scenarios.Process) *pod {
 		if h.byName[p.Name] == nil {
-			h.byName[p.Name] = &pod{Process: p, owner: h.objects.name(p.Name) + stack.PodSuffix}
+			h.byName[p.Name] = &pod{Process: p, place: h.placeOf(p), owner: h.objects.name(p.Name) + stack.PodSuffix}
 			h.pods = append(h.pods, h.byName[p.Name])
 		}
 		return h.byName[p.Name]
@@ -100,33 +101,59 @@ func (h *projectHost) adoptPods(ctx context.Context) error {
 			s.pod.owner = ""
 		}
 	}
-	return briefly(parallel(h.pods, func(p *pod) error {
+	err := parallel(h.pods, func(p *pod) error {
 		ctx, cancel := uncancelable(ctx)
 		defer cancel()
-		p.process = process{engine: h.engine, name: p.Name, id: h.objects.name(p.Name), log: h.objects.logPath(p.Name), redactor: h.redactor}
-		if p.owner != "" {
-			if err := h.objects.runAgent(ctx, p); err != nil {
-				return fmt.Errorf("start the network agent of %s: %w", p.Name, err)
-			}
+		return h.adoptPod(ctx, p)
+	})
+	if err != nil {
+		return briefly(err)
+	}
+	return h.superviseClients(ctx, h.clientCommand)
+}
+
+func (h *projectHost) adoptPod(ctx context.Context, p *pod) error {
+	p.process = process{engine: h.engine, name: p.Name, log: h.objects.logPath(p.Name), redactor: h.redactor}
+	if p.place == placement.Shared {
+		return nil
+	}
+	if p.owner != "" {
+		if err := h.objects.runAgent(ctx, p, projectAgent); err != nil {
+			return fmt.Errorf("start the network agent of %s: %w", p.Name, err)
 		}
-		if h.serviceOf(p.Name) == nil {
-			return h.createClient(ctx, p)
-		}
-		seen, err := h.engine.api.ContainerInspect(ctx, p.process.id)
-		if err == nil {
-			p.limits, p.process.terminal = seen.HostConfig.Resources, seen.Config.Tty
-		}
+	}
+	if p.place == placement.WithAgent {
+		command, err := h.clientCommand(p)
+		p.process.supervision = h.objects.supervise(p.supervisor, command)
 		return err
-	}))
+	}
+	p.process.id = h.objects.name(p.Name)
+	if h.serviceOf(p.Name) == nil {
+		return h.createClient(ctx, p)
+	}
+	seen, err := h.engine.api.ContainerInspect(ctx, p.process.id)
+	if err == nil {
+		p.limits, p.process.terminal = seen.HostConfig.Resources, seen.Config.Tty
+	}
+	return err
+}
+
+// clientCommand returns the command of a producer or a consumer.
+func (h *projectHost) clientCommand(p *pod) (systems.Command, error) {
+	command, err := h.layout.Command(p.Process, driver.Site{Program: programPath, Dir: runPath, Address: h.Address, Quiet: stopFaultsPath, Placer: h})
+	command.Env = append(command.Env, h.task.Env...)
+	if p.place != placement.Alone {
+		command.Env = append(command.Env, oneThread)
+	}
+	return command, err
 }
 
 // createClient creates the container of a producer or a consumer.
 func (h *projectHost) createClient(ctx context.Context, p *pod) error {
-	command, err := h.layout.Command(p.Process, driver.Site{Program: programPath, Dir: runPath, Address: h.Address, Quiet: stopFaultsPath, Placer: h})
+	command, err := h.clientCommand(p)
 	if err != nil {
 		return err
 	}
-	command.Env = append(command.Env, h.task.Env...)
 	if h.task.OnClock {
 		p.process.pipe = commandPipe(p.Name)
 	}

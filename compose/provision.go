@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/docker/docker/api/types/mount"
 
+	"pestle/compose/internal/placement"
 	"pestle/faults"
 	"pestle/internal/rundir"
 	"pestle/run/driver"
@@ -90,7 +92,7 @@ func (g *podGroup) makePods(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		pod := &pod{Process: process, address: address}
+		pod := &pod{Process: process, place: g.placeOf(process), address: address}
 		g.pods = append(g.pods, pod)
 		g.byName[process.Name] = pod
 	}
@@ -105,33 +107,94 @@ func (g *podGroup) makePods(ctx context.Context) error {
 			return err
 		}
 	}
-	return parallel(g.pods, func(p *pod) error {
+	var steps []func(context.Context) error
+	for _, p := range g.pods {
+		switch {
+		case g.isInstalled(p.Process):
+			steps = append(steps, func(ctx context.Context) error { return g.makeInstalledPod(ctx, p, installed) })
+		case p.place != placement.Shared:
+			steps = append(steps, func(ctx context.Context) error { return g.makeOwnPod(ctx, p, site) })
+		}
+	}
+	steps = append(steps, func(ctx context.Context) error {
+		return g.superviseClients(ctx, func(p *pod) (systems.Command, error) { return g.commandOf(p, site) })
+	})
+	return parallel(steps, func(step func(context.Context) error) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		ctx, cancel := uncancelable(ctx)
 		defer cancel()
-		if !g.isInstalled(p.Process) {
-			command, err := g.layout.Command(p.Process, site)
-			if err != nil {
-				return err
-			}
-			if p.Role != faults.Broker {
-				command.Env = append(command.Env, oneThread)
-			}
-			return g.objects.makePod(ctx, p, g.withControlPort(p.Process, command), g.mounts(p.Process))
-		}
-		command, err := g.layout.Command(p.Process, installed)
-		if err != nil {
-			return err
-		}
-		mounts, err := g.installedMounts(command)
-		if err != nil {
-			return err
-		}
-		p.tmpfs = scratchDir
-		return g.objects.makePod(ctx, p, installedCommand(command), append(mounts, g.diskMounts(p)...))
+		return step(ctx)
 	})
+}
+
+// placeOf is placement.Of, except where Pestle's broker can get faults that are not in the plan.
+func (g *podGroup) placeOf(p scenarios.Process) placement.Place {
+	if g.hasOwnDisks() && !g.objects.contained {
+		return placement.Alone
+	}
+	return placement.Of(g.layout.Plan, p)
+}
+
+// commandOf returns the command of a client, or of Pestle's own broker.
+func (g *podGroup) commandOf(p *pod, site driver.Site) (systems.Command, error) {
+	command, err := g.layout.Command(p.Process, site)
+	if err != nil {
+		return command, err
+	}
+	if p.Role != faults.Broker {
+		command.Env = append(command.Env, oneThread)
+	}
+	return g.withControlPort(p.Process, command), nil
+}
+
+func (g *podGroup) makeOwnPod(ctx context.Context, p *pod, site driver.Site) error {
+	command, err := g.commandOf(p, site)
+	if err != nil {
+		return err
+	}
+	return g.objects.makePod(ctx, p, command, g.mounts(p.Process))
+}
+
+func (g *podGroup) makeInstalledPod(ctx context.Context, p *pod, site driver.Site) error {
+	command, err := g.layout.Command(p.Process, site)
+	if err != nil {
+		return err
+	}
+	mounts, err := g.installedMounts(command)
+	if err != nil {
+		return err
+	}
+	p.tmpfs = scratchDir
+	return g.objects.makePod(ctx, p, installedCommand(command), append(mounts, g.diskMounts(p)...))
+}
+
+// superviseClients gives the clients that need no pod of their own to one supervisor. That is the harness
+// itself if it runs in a container.
+func (g *podGroup) superviseClients(ctx context.Context, commandOf func(*pod) (systems.Command, error)) (err error) {
+	shared := slices.DeleteFunc(slices.Clone(g.pods), func(p *pod) bool { return p.place != placement.Shared })
+	if len(shared) == 0 {
+		return nil
+	}
+	g.clients = &pod{Process: scenarios.Process{Name: "clients"}, place: placement.Shared, address: shared[0].address}
+	if g.objects.contained {
+		g.clients.supervisor, err = startLocalSupervisor()
+	} else {
+		err = g.objects.startAgent(ctx, g.clients, g.mounts(g.clients.Process))
+	}
+	if err != nil {
+		return fmt.Errorf("start the supervisor of the clients: %w", err)
+	}
+	for _, p := range shared {
+		command, err := commandOf(p)
+		if err != nil {
+			return err
+		}
+		p.process.name, p.process.log = p.Name, g.objects.logPath(p.Name)
+		p.process.supervision = g.objects.supervise(g.clients.supervisor, command)
+	}
+	return nil
 }
 
 // mounts returns the parts of the run directory to mount in a process's container.

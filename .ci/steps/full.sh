@@ -294,6 +294,14 @@ step_vm() {
 	grep -q '"identical":true.*redis-server' "$tmp/vm.json"
 }
 
+# check_disk_faults NAME FLAG... runs Redis in a container, and requires an effect of each disk fault.
+check_disk_faults() {
+	local out=$tmp/disk-faults-$1
+	expect 0 "$pestle" run .ci/testdata/disk-faults.yaml "${@:2}" --shrink 0 --out "$out" | tee "$out.txt"
+	grep -q '^6 of 6 planned faults took effect' "$out.txt"
+	grep -q 'unsynced writes' "$out/faults.ndjson" # only the FUSE disk counts them
+}
+
 step docker-faults 'the Docker world: all faults, three unsafe brokers that must fail, Redis, and Testcontainers'
 step_docker_faults() {
 	need_pestle
@@ -310,13 +318,14 @@ step_docker_faults() {
 	local redis=(run targets/redis-safe --world docker --seed 1 --shrink 0 --set compose.allow=power-loss)
 	expect 0 "$pestle" "${redis[@]}" --out "$tmp/docker-redis"
 	expect 1 "$pestle" "${redis[@]}" --set target.settings.appendfsync=no --out "$tmp/docker-redis-unsynced"
+	check_disk_faults installed
 	# Testcontainers must not guess another host for CI's own engine.
 	[[ ! -e $tmp/engine.pid ]] || export TESTCONTAINERS_HOST_OVERRIDE=127.0.0.1
 	.ci/testcontainers "$pestle"
 	"$pestle" down
 }
 
-step images 'the general scenarios of Kafka, NATS, RabbitMQ and Redis on images, and an unsafe NATS that must fail'
+step images 'the general scenarios of Kafka, NATS, RabbitMQ and Redis on images, disk faults, and an unsafe NATS that must fail'
 step_images() {
 	local system run_limit=1200 prefix=pestle-ci-$$
 	local releases=(kafka@4.4.0 nats@2.15.4 rabbitmq@3.10.8 redis@7.0.15)
@@ -331,6 +340,7 @@ step_images() {
 		expect 0 "$pestle" run "targets/$system" --set "target.image=$prefix/$system" --set avoid=all --shrink 0 --out "$tmp/image-$system"
 	done
 	expect 1 "$pestle" run targets/nats --set "target.image=$prefix/nats" --set avoid=all --set target.settings.storage=memory --shrink 0 --out "$tmp/image-memory"
+	check_disk_faults image --set "target.image=$prefix/redis"
 	for system in "${releases[@]%@*}"; do docker rmi "$prefix/$system"; done
 }
 

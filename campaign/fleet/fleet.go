@@ -92,6 +92,8 @@ func Run(ctx context.Context, o Options) (c result.Campaign, err error) {
 	}
 	defer func() { err = errors.Join(err, f.results.close()) }()
 	defer f.withdrawStatus()
+	ctx, removeImage := f.shareImage(ctx)
+	defer func() { err = errors.Join(err, removeImage()) }()
 	err = f.runSeeds(ctx)
 	f.elapsed = time.Since(f.began)
 	if err == nil && (f.ended != result.EndedInterrupted || f.Merged && ctx.Err() == nil) {

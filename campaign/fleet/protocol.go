@@ -58,7 +58,8 @@ type setup struct {
 	Scenarios []Source `json:"scenarios"`
 	Settings  []string `json:"settings"`
 	Subject   string   `json:"subject,omitempty"`
-	Dir       string   `json:"dir"` // campaign directory
+	Dir       string   `json:"dir"`             // campaign directory
+	Image     string   `json:"image,omitempty"` // Pestle's image for all runs in containers; see compose.ShareImage
 }
 
 // hasProcesses reports whether any scenario starts real processes, which need a graceful

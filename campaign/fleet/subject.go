@@ -210,3 +210,14 @@ func pullImages(ctx context.Context, o *Options) error {
 	}
 	return nil
 }
+
+// shareImage imports Pestle's image once, if the campaign has runs in containers. The runs of the returned
+// context use it, as do those of the workers.
+func (f *fleet) shareImage(ctx context.Context) (_ context.Context, remove func() error) {
+	inContainers := func(s Source) bool { return worlds.Has(s.World, worlds.Images) }
+	if f.Merged || !slices.ContainsFunc(f.Scenarios, inContainers) {
+		return ctx, func() error { return nil }
+	}
+	f.setup.Image, remove = compose.ShareImage(ctx)
+	return compose.WithImage(ctx, f.setup.Image), remove
+}

@@ -14,6 +14,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/result"
+	"pestle/compose"
 	"pestle/internal/platform"
 	"pestle/internal/worlds"
 	"pestle/reports"
@@ -32,6 +33,7 @@ func Work(ctx context.Context, in io.Reader, out io.Writer, program string) erro
 	if err := readLine(lines, &s); err != nil {
 		return fmt.Errorf("campaign worker: read the scenarios: %w; workers are started by pestle campaign", err)
 	}
+	ctx = compose.WithImage(ctx, s.Image)
 	b := jobRunner{setup: s, program: program, out: out}
 	if err := b.prepare(); err != nil {
 		return send(out, response{Error: err.Error()})

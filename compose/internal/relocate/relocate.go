@@ -29,7 +29,29 @@ func Files(program, name string) (map[string][]byte, error) {
 	if err := addLibraries(files, content, loadedLibraries()); err != nil {
 		return nil, fmt.Errorf("prepare %s for containers: %w; build it with CGO_ENABLED=0, or use a release archive", program, err)
 	}
+	files[path.Join(Dir, name)] = withoutSections(content)
 	return files, nil
+}
+
+// withoutSections cuts off what follows the last segment of a 64-bit program: its symbols and its data for
+// debuggers. They are a quarter of Pestle's size, and Go's stack traces need neither.
+func withoutSections(program []byte) []byte {
+	// The fields of the header that describe the table of sections.
+	const tableAt, tableEnd, countsAt, countsEnd = 0x28, 0x30, 0x3c, 0x40
+	file, err := elf.NewFile(bytes.NewReader(program))
+	if err != nil || file.Class != elf.ELFCLASS64 {
+		return program
+	}
+	end := uint64(0)
+	for _, segment := range file.Progs {
+		end = max(end, segment.Off+segment.Filesz)
+	}
+	if end < countsEnd || end > uint64(len(program)) {
+		return program
+	}
+	clear(program[tableAt:tableEnd])
+	clear(program[countsAt:countsEnd])
+	return program[:end]
 }
 
 // addLibraries changes the program in place, and adds what it loads to files. libraries has the path

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"debug/elf"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"testing"
 )
 
@@ -46,5 +48,23 @@ func TestTheLoaderReadsNoListOfTheImage(t *testing.T) {
 	}
 	if len(got) != len(loader) {
 		t.Errorf("the loader's size has changed from %d to %d, which breaks its addresses", len(loader), len(got))
+	}
+}
+
+func TestAProgramRunsWithoutItsSections(t *testing.T) {
+	program, err := os.ReadFile("/bin/sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	short := withoutSections(bytes.Clone(program))
+	if len(short) >= len(program) {
+		t.Errorf("it still has %d of %d bytes", len(short), len(program))
+	}
+	path := filepath.Join(t.TempDir(), "sh")
+	if err := os.WriteFile(path, short, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if output, err := exec.Command(path, "-c", "true").CombinedOutput(); err != nil {
+		t.Errorf("it fails: %v: %s", err, output)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -36,8 +37,23 @@ type Command struct {
 	warnings *bytes.Buffer // receives the standard error; may be nil
 }
 
+// foundCommands holds the answers of FindCommand, by the variables that they depend on.
+var foundCommands sync.Map
+
 // FindCommand looks for Compose 2 or later.
 func FindCommand(ctx context.Context) (Command, error) {
+	key := [...]string{os.Getenv(commandVariable), os.Getenv("PATH"), os.Getenv("DOCKER_CONFIG")}
+	if known, found := foundCommands.Load(key); found {
+		return known.(Command), nil
+	}
+	c, err := searchCommand(ctx)
+	if err == nil {
+		foundCommands.Store(key, c)
+	}
+	return c, err
+}
+
+func searchCommand(ctx context.Context) (Command, error) {
 	candidates, found := [][]string{{"docker", "compose"}, {"docker-compose"}}, `neither "docker compose" nor "docker-compose" runs`
 	if words := strings.Fields(os.Getenv(commandVariable)); len(words) > 0 {
 		candidates, found = [][]string{words}, fmt.Sprintf("%s=%s does not run", commandVariable, os.Getenv(commandVariable))

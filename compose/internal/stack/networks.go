@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pestle/compose/internal/placement"
 	"pestle/faults"
 	"pestle/scenarios"
 )
@@ -94,15 +95,23 @@ func (m *Model) networkNames() (names []string) {
 	return sortedSet(names)
 }
 
-// addClientPods puts Pestle's own clients into every network.
+// addClientPods puts Pestle's own clients into every network, except those that run beside the harness.
 func (m *Model) addClientPods() {
 	everywhere := map[string]Endpoint{}
 	for _, name := range m.networkNames() {
 		everywhere[name], m.Networks = Endpoint{}, append(m.Networks, m.site.Name+"-"+name)
 	}
 	for _, p := range scenarios.Cast(m.plan) {
-		if m.plan.ServiceOf(p) == "" {
-			m.addPod(p.Name, object{}, everywhere)
+		place := placement.Of(m.plan, p)
+		if m.plan.ServiceOf(p) != "" || place == placement.Shared {
+			continue
+		}
+		pod := object{}
+		m.addPod(p.Name, pod, everywhere)
+		if place == placement.WithAgent {
+			run := ownMount(m.site.Run)
+			run["read_only"] = false
+			pod["command"], pod["volumes"] = m.site.Supervisor, []any{run}
 		}
 	}
 }

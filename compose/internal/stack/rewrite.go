@@ -24,12 +24,13 @@ type Site struct {
 
 	ClientPorts map[string]string // see Copy.ClientPorts
 
-	OwnImage string   // the image with Pestle's program
-	Agent    []string // the command of a network agent in OwnImage
-	Producer []string // the command that starts the producer whose name follows it
-	Program  Mount    // the volume with Pestle's program, which every service gets
-	Run      Mount    // the volume with the run directory, which traced services get
-	RunPath  string   // the path of that volume on the engine's machine
+	OwnImage   string   // the image with Pestle's program
+	Agent      []string // the command of a network agent in OwnImage
+	Supervisor []string // the command in OwnImage that runs a client beside its agent
+	Producer   []string // the command that starts the producer whose name follows it
+	Program    Mount    // the volume with Pestle's program, which every service gets
+	Run        Mount    // the volume with the run directory, which traced services get
+	RunPath    string   // the path of that volume on the engine's machine
 
 	// Trace returns the command with which a container starts under a tracer, or nil. It may be nil.
 	Trace func(Tracee) []string
