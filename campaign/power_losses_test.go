@@ -5,6 +5,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/gap"
 	"pestle/internal/ondisk"
 	"pestle/reports"
 	"pestle/reports/subject"
@@ -36,5 +37,17 @@ func TestAPowerLossCountsOnlyIfMessagesWereOnTheDisk(t *testing.T) {
 		if got := v.Hazards[0].Tested; got != c.tested {
 			t.Errorf("%s: the hazard is tested: %t", c.name, got)
 		}
+	}
+}
+
+func TestAnEngineWithoutFUSELimitsItsHazards(t *testing.T) {
+	run := reports.Run{Subject: new(subject.Subject)}
+	run.Subject.AddGaps(gap.New(gap.Partial, ondisk.GapNoFaults, "the disks could not fail"))
+	v := withDiskGaps(run, checker.Verdict{Hazards: []checker.Hazard{{Name: checker.HazardWriteError}, {Name: checker.HazardPowerLoss}}})
+	if v.Hazards[0].Limit == "" {
+		t.Error("write-error is still required")
+	}
+	if why := v.Hazards[1].Limit; why != "" {
+		t.Errorf("power-loss is not required: %s", why)
 	}
 }

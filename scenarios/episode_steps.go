@@ -59,7 +59,9 @@ func (w *stepWriter) await(conditions ...faults.Condition) {
 func (w *stepWriter) add(f faults.Fault, targets ...string) {
 	f.Episode, f.Overlap, f.Anchor = len(w.plan.Episodes), true, faults.Anchor{At: w.at}
 	f.Await, w.pending = w.pending, nil
-	f.Maybe = f.Maybe || !w.needed
+	spec, _ := faults.Find(f.Kind)
+	mayLackFUSE := failsDisk(spec) && w.plan.FailsContainerDisks() // the run still passes on such an engine
+	f.Maybe = f.Maybe || !w.needed || mayLackFUSE
 	for _, name := range targets {
 		f.Target = name
 		w.faults = append(w.faults, f)

@@ -166,20 +166,20 @@ func (p Plan) limitByWorld(world string, limit limiter) {
 	}
 }
 
-// limitByDiskFaults limits the hazards whose faults the plan lacks. Containers could not produce them in
-// release 0.8.0, so a gate that was green there must not ask for them.
+// limitByDiskFaults limits the hazards whose faults are in none of the plan's episodes. Containers could not
+// produce them in release 0.8.0, so a gate that was green for a scenario with its own faults stays green.
 func (p Plan) limitByDiskFaults(limit limiter) {
-	unless := func(planned func(faults.Fault) bool, why, hazard string) {
-		if !slices.ContainsFunc(p.Faults, planned) {
-			limit(why, hazard)
+	unless := func(tests func(faults.Fault) bool, hazard string) {
+		if !slices.ContainsFunc(p.Faults, func(f faults.Fault) bool { return f.Episode > 0 && tests(f) }) {
+			limit("The plan has no episode for it.", hazard)
 		}
 	}
 	failsWrites := func(f faults.Fault) bool { return f.Kind == faults.DiskFull || f.Kind == faults.DiskWriteShort }
 	failsSyncs := func(f faults.Fault) bool { return f.Kind == faults.FsyncError }
 	undoesDirectories := func(f faults.Fault) bool { return f.Model != "" }
-	unless(failsWrites, "The plan has no disk-full or disk-write-short fault.", checker.HazardWriteError)
-	unless(failsSyncs, "The plan has no fsync-error fault.", checker.HazardSyncError)
-	unless(undoesDirectories, "The plan has no power loss with a model.", checker.HazardDirectoryLoss)
+	unless(failsWrites, checker.HazardWriteError)
+	unless(failsSyncs, checker.HazardSyncError)
+	unless(undoesDirectories, checker.HazardDirectoryLoss)
 }
 
 // whyNotInjected returns a sentence if a kind of fault cannot hit the target's brokers in a world,

@@ -41,3 +41,20 @@ func TestASystemFileCanLimitAHazard(t *testing.T) {
 		}
 	}
 }
+
+func TestContainersMustTestDiskHazardsOnlyInEpisodes(t *testing.T) {
+	plan := hazardPlan(t, "compose: {allow: [power-loss]}\ntarget: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, false)
+	handwritten := plan
+	handwritten.Faults = slices.Clone(plan.Faults)
+	for i := range handwritten.Faults {
+		handwritten.Faults[i].Episode = 0
+	}
+	for _, name := range []string{checker.HazardWriteError, checker.HazardSyncError, checker.HazardDirectoryLoss} {
+		if why := plan.HazardScope(WorldDocker).Limits[name]; why != "" {
+			t.Errorf("the episodes need not test %s: %s", name, why)
+		}
+		if handwritten.HazardScope(WorldDocker).Limits[name] == "" {
+			t.Errorf("a plan without episodes must test %s", name)
+		}
+	}
+}
