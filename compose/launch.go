@@ -14,6 +14,7 @@ import (
 	"github.com/docker/docker/api/types/volume"
 
 	"pestle/compose/internal/learn"
+	"pestle/compose/internal/placement"
 	"pestle/compose/internal/stack"
 	"pestle/faults"
 	"pestle/faults/control"
@@ -217,6 +218,7 @@ func (r *launcher) createHarness(ctx context.Context) error {
 	o := &r.objects
 	host := o.hardened(container.HostConfig{NetworkMode: container.NetworkMode(r.networks[0]), Mounts: r.volumes(), CapAdd: r.harnessCapabilities()})
 	host.LogConfig = container.LogConfig{Type: "none"} // its output is the traffic to the engine
+	host.CPUShares = r.engine.sharesFor(1 + placement.CountShared(r.Plan))
 	command := []string{programPath, InsideCommand, harnessTask}
 	if r.task.OnClock {
 		command = leading(command)

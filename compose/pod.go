@@ -51,6 +51,7 @@ type pod struct {
 	tmpfs        map[string]string // the options of its container's memory file systems, by path
 	owner        string            // id of the agent's container, which owns the namespace; "" if there is none
 	supervisor   *yamux.Session    // the session with the first process of that container; nil if that is the agent
+	tenants      int               // the number of clients that share that container, or 0
 	agent        *agent.Client
 	report       agent.Answer // the agent's report of the kernel's features
 	stream       types.HijackedResponse
@@ -104,6 +105,7 @@ func (o *runObjects) startAgent(ctx context.Context, pod *pod, mounts []mount.Mo
 	}
 	host := o.hardened(container.HostConfig{NetworkMode: container.NetworkMode(o.network), Mounts: mounts})
 	host.LogConfig = container.LogConfig{Type: "none"} // its output is its answers
+	host.CPUShares = o.engine.sharesFor(pod.tenants)
 	name := o.name(pod.Name)
 	if pod.place == placement.Alone {
 		name += "-pod"

@@ -177,7 +177,7 @@ func (g *podGroup) superviseClients(ctx context.Context, commandOf func(*pod) (s
 	if len(shared) == 0 {
 		return nil
 	}
-	g.clients = &pod{Process: scenarios.Process{Name: "clients"}, place: placement.Shared, address: shared[0].address}
+	g.clients = &pod{Process: scenarios.Process{Name: "clients"}, place: placement.Shared, address: shared[0].address, tenants: len(shared)}
 	if g.objects.contained {
 		g.clients.supervisor, err = startLocalSupervisor()
 	} else {

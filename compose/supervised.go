@@ -44,6 +44,16 @@ func startLocalSupervisor() (*yamux.Session, error) {
 	return yamux.Client(near, tunnelConfig())
 }
 
+// sharesFor returns the CPU weight of a container with several processes. On a busy machine, they then get as
+// much time as in a container each. It returns 0, which is the engine's default, if no weight is needed or possible.
+func (e *Engine) sharesFor(processes int) int64 {
+	const ofOneContainer = 1024
+	if processes <= 1 || !e.info.CPUShares || e.cannotFreeze() != "" {
+		return 0
+	}
+	return ofOneContainer * int64(processes)
+}
+
 // supervision is a command, and the supervisor that runs it.
 type supervision struct {
 	session *yamux.Session

@@ -40,6 +40,11 @@ func Of(plan scenarios.Plan, p scenarios.Process) Place {
 	return Shared
 }
 
+// CountShared returns the number of a plan's processes whose place is Shared.
+func CountShared(plan scenarios.Plan) int {
+	return len(slices.DeleteFunc(scenarios.Cast(plan), func(p scenarios.Process) bool { return Of(plan, p) != Shared }))
+}
+
 // isPestles reports whether a process is Pestle's program, in a run whose faults are all in its plan.
 func isPestles(plan scenarios.Plan, p scenarios.Process) bool {
 	testsService := plan.Workload.Application != nil || plan.Standard != nil
