@@ -107,7 +107,8 @@ func (v *Volume) Release() error {
 // cover mounts the fault-injecting file system over a broker's data directory.
 func (v *Volume) cover() error {
 	return v.InNamespace(func() (err error) {
-		if v.over, err = v.mountOver(); err == nil && v.posix {
+		v.over, err = v.mountOver()
+		if err == nil && v.posix {
 			v.over.TrackNames()
 		}
 		return err
