@@ -204,7 +204,7 @@ func (p *consumerProgress) acked(m *message, calm int64) {
 	}
 	for _, s := range m.topic.streams {
 		w := &p.each[s.index]
-		d := p.deliverBy(s, max(w.waitingSince, s.answered, s.worksUntil))
+		d := p.deliverBy(s, max(w.waitingSince, s.answered, s.busyUntil(p.run.now)))
 		d.allowed = max(d.allowed, p.run.lease()+punctualWithin+s.away)
 		switch {
 		case m.arrivals[s.slot].consumed, m.arrivals[s.slot].notExpected:
@@ -221,6 +221,16 @@ func (p *consumerProgress) acked(m *message, calm int64) {
 			w.waitingSince = 0
 		}
 	}
+}
+
+// busyUntil returns the time until which the channel's consumers may have no room for a message,
+// because they work on one for long, or because the harness keeps one from answering.
+func (s *stream) busyUntil(now int64) int64 {
+	until := s.worksUntil
+	for _, by := range s.consumers {
+		until = max(until, min(by.heldUntil, now))
+	}
+	return until
 }
 
 // waitedSince reports whether the channel has existed, unpaused and with healthy consumers,

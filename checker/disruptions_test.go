@@ -35,6 +35,21 @@ func TestNoDisruptionBeforeTimeZero(t *testing.T) {
 	}
 }
 
+func TestAConsumerThatIsKeptFromAnsweringMayHaveNoRoom(t *testing.T) {
+	const late script = `
+		0    h  phase boot
+		10   o1 connected
+		100  p1 attempt 1 defer=100
+		101  p1 ack 1
+		150  o1 holding
+		1500 o1 consume p1-1 @1`
+	for more, want := range map[script]int64{"": 0, "\n300 o1 released": 1} {
+		if v := verdictOf(t, testConfig(), (late + more).events(t)); v.property(t, Punctual).Total != want {
+			t.Errorf("%q: want %d violations, got\n%s", more, want, explain(v))
+		}
+	}
+}
+
 // A consumer records a delivery when its last byte arrives, which takes time for a large
 // message.
 func TestLargeMessageHasTimeForItsTransfer(t *testing.T) {

@@ -31,6 +31,7 @@ func (c *Checker) note(e *history.Event) error {
 		if by != nil {
 			by.connections, by.connected, by.credit = nil, 0, credit{}
 			by.present, by.announced = true, true
+			by.heldUntil = min(by.heldUntil, e.T)
 			for _, s := range by.streams {
 				s.absent = false
 			}
@@ -119,6 +120,14 @@ func (c *Checker) note(e *history.Event) error {
 		if by != nil {
 			by.grant(resting, e.T, e.T)
 			by.hungUp = e.T
+		}
+	case history.NoteHolding:
+		if by != nil {
+			by.heldUntil = never
+		}
+	case history.NoteReleased:
+		if by != nil {
+			by.heldUntil = e.T
 		}
 	case history.NoteDeaf:
 		if by != nil {

@@ -121,6 +121,7 @@ type consumer struct {
 	index     int          // Index in run.consumers.
 	streams   []*stream    // Channels that the consumer reads; usually one.
 	killed    bool         // The process was killed and has not consumed since.
+	heldUntil int64        // Time until which the harness has kept the consumer from answering; never while it still does.
 	hungUp    int64        // Time when the consumer last closed a connection deliberately.
 	ready     int64        // Highest RDY count that the consumer uses; 0 if unknown.
 	credit    credit       // Latest change of the RDY count.

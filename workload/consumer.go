@@ -107,7 +107,9 @@ func (c *Consumer) Step(now int64, e Event, fx *Effects) {
 		}
 	case EvHold:
 		c.holding = true
+		c.recorder.note(now, history.NoteHolding, history.Event{Channel: c.cfg.Channel}, fx)
 	case EvRelease:
+		c.recorder.note(now, history.NoteReleased, history.Event{Channel: c.cfg.Channel}, fx)
 		c.release(now)
 	case EvStop:
 		c.done = true
