@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"slices"
 
 	"pestle/faults"
 	"pestle/history"
@@ -27,18 +28,25 @@ func (e Episode) Tested() bool { return e.Struck && (e.Messages == 0) == (e.Queu
 // Episodes returns what the history shows of each episode of the plan.
 func (t *Tally) Episodes() []Episode { return t.episodes }
 
+// plannedEpisodes lists the episodes that have a fault. Shrinking removes the faults of the others.
 func plannedEpisodes(plan scenarios.Plan) (list []Episode) {
 	for i, e := range plan.Episodes {
-		list = append(list, Episode{Number: i + 1, Episode: e, Began: faults.Never, Ended: faults.Never})
+		if slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Episode == i+1 }) {
+			list = append(list, Episode{Number: i + 1, Episode: e, Began: faults.Never, Ended: faults.Never})
+		}
 	}
 	return list
 }
 
 func (t *Tally) observeEpisode(e *history.Event) {
-	if e.Ev != history.Note || e.Ref < 1 || e.Ref > len(t.episodes) {
+	if e.Ev != history.Note || e.Ref == 0 {
 		return
 	}
-	x := &t.episodes[e.Ref-1]
+	i := slices.IndexFunc(t.episodes, func(x Episode) bool { return x.Number == e.Ref })
+	if i < 0 {
+		return
+	}
+	x := &t.episodes[i]
 	if e.What == history.NoteEpisodeBegan {
 		x.Began = e.T - t.Origin
 	}

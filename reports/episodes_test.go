@@ -23,6 +23,7 @@ func TestAnEpisodeCountsOnlyIfItsBlowMetItsState(t *testing.T) {
 	} {
 		c.end.Number = 1
 		plan := scenarios.Plan{Episodes: []scenarios.Episode{{Queue: c.queue, Blow: faults.Kill}, {Queue: c.queue, Blow: faults.Stop}}}
+		plan.Faults = []faults.Fault{{Episode: 1}, {Episode: 2}}
 		list := Count(plan, []history.Event{{Ev: history.Note, What: history.NoteEpisodeBegan, Ref: 1}, c.end.Note()}).Episodes()
 		rows := episodeRows(list)
 		if list[0].Tested() != c.tested {

@@ -119,6 +119,9 @@ func describeSchedule(f faults.Fault) string {
 
 func describeAnchor(f faults.Fault) string {
 	after := f.Anchor.After
+	if f.IsStep() {
+		return fmt.Sprint("in episode ", f.Episode)
+	}
 	if after == nil {
 		return format.Clock(f.Anchor.At) + " into the chaos phase"
 	}

@@ -77,6 +77,7 @@ func (s *search) order(round int) []step {
 	if s.Coarse && !worlds.Has(s.World, worlds.Emulated) {
 		// A budget buys only a few runs of real brokers, so the faults come first.
 		return []step{
+			{"removing episodes", s.fewerEpisodes},
 			{"removing side topics", s.fewerTopics},
 			{"keeping the faults closest to the violation", s.keepSuspects},
 			{"removing classes of faults", s.dropClasses},
@@ -115,6 +116,7 @@ func (s *search) order(round int) []step {
 		// A budget buys only tens of runs here, so the faults come first.
 		steps = slices.Insert(steps, 0, step{"removing faults", s.fewerFaults})
 	}
+	steps = slices.Insert(steps, 0, step{"removing episodes", s.fewerEpisodes}, step{"replacing episodes with fixed times", s.replaceEpisodes})
 	if s.Coarse {
 		return steps
 	}

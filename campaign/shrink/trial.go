@@ -28,7 +28,8 @@ type Trial struct {
 
 	Acked map[string]int64 // history timestamps of the acks of the messages in violations; not set in the simulation
 
-	dir string // the run's directory, if it was kept
+	times timeline
+	dir   string // the run's directory, if it was kept
 }
 
 // Watch extracts from a run's history the facts that shrinking needs (a Trial). The zero
@@ -41,6 +42,7 @@ type Watch struct {
 
 // Observe processes the next event of the merged history.
 func (w *Watch) Observe(e history.Event) {
+	w.trial.times.observe(&e)
 	switch {
 	case e.Ev == history.Phase && e.What == history.PhaseWarmUp:
 		w.warmUp = e.T

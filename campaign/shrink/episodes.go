@@ -1,0 +1,137 @@
+package shrink
+
+import (
+	"context"
+	"slices"
+
+	"pestle/faults"
+	"pestle/history"
+	"pestle/scenarios"
+)
+
+// This file has the steps for plans with episodes. The plan's clock stops during an episode, so the
+// steps that cut a plan at a time cannot tell two episodes apart.
+
+// mostSuspects is the number of episodes that are tried alone before the search tries sets of them.
+const mostSuspects = 3
+
+// timeline holds when things happened in a run, as history timestamps.
+type timeline struct {
+	episodeEnds map[int]int64         // by the episode's number
+	faults      map[int]faults.Window // by the fault's number, from its first effect to its end
+	acks        map[string]int64      // by the message's id; only in a run with episodes
+}
+
+func (t *timeline) observe(e *history.Event) {
+	if e.Ev == history.Note && e.What == history.NoteEpisodeBegan && t.acks == nil {
+		*t = timeline{episodeEnds: map[int]int64{}, faults: map[int]faults.Window{}, acks: map[string]int64{}}
+	}
+	if t.acks == nil {
+		return
+	}
+	switch end, endsEpisode := e.EpisodeEnd(); {
+	case endsEpisode:
+		t.episodeEnds[end.Number] = e.T
+	case e.Ev == history.Ack:
+		t.acks[e.ID] = e.T
+	case e.Ev == history.Fault:
+		span, known := t.faults[e.Ref]
+		if !known {
+			span.From = e.T
+		}
+		span.To = e.T
+		t.faults[e.Ref] = span
+	}
+}
+
+// episodesOf lists the numbers of the episodes that still have a fault in a plan.
+func episodesOf(p scenarios.Plan) (numbers []int) {
+	for _, f := range p.Faults {
+		if f.Episode != 0 && !slices.Contains(numbers, f.Episode) {
+			numbers = append(numbers, f.Episode)
+		}
+	}
+	return numbers
+}
+
+// fewerEpisodes tries the suspected episodes alone, and then minimizes the set of episodes.
+func (s *search) fewerEpisodes(ctx context.Context) {
+	base, all := s.best, episodesOf(s.best.plan)
+	if len(all) < 2 {
+		return
+	}
+	tryOnly := func(kept ...int) bool {
+		return s.try(ctx, keepFaults(base.plan, base.trial, func(f faults.Fault) bool { return f.Episode == 0 || slices.Contains(kept, f.Episode) }))
+	}
+	for _, suspect := range base.suspectedEpisodes() {
+		if tryOnly(suspect) {
+			return
+		}
+	}
+	minimize(len(all), func(keep []int) bool {
+		var kept []int
+		for _, i := range keep {
+			kept = append(kept, all[i])
+		}
+		return tryOnly(kept...)
+	})
+}
+
+// suspectedEpisodes returns the episodes that may have done the harm, the most suspicious first. For a
+// violation that names a message, these are the first ones after its ack, unless they came after the
+// violation. Otherwise they are the last ones before the violation.
+func (b best) suspectedEpisodes() []int {
+	times, violation := b.trial.times, b.symptom.Violation
+	all := episodesOf(b.plan)
+	endedBy := func(t int64) func(int) bool {
+		return func(number int) bool { end, ended := times.episodeEnds[number]; return ended && end < t }
+	}
+	before := 0
+	for before < len(all) && endedBy(violation.T)(all[before]) {
+		before++
+	}
+	suspects := all[:min(before+1, len(all))]
+	if acked, known := times.acks[violation.ID]; known {
+		suspects = slices.DeleteFunc(suspects, endedBy(acked))
+	} else {
+		slices.Reverse(suspects)
+	}
+	return suspects[:min(len(suspects), mostSuspects)]
+}
+
+// replaceEpisodes tries to give the faults of the episodes the times at which they happened. The
+// later steps can then move them, and remove the messages that their conditions wait for.
+func (s *search) replaceEpisodes(ctx context.Context) {
+	base := s.best
+	if len(episodesOf(base.plan)) == 0 {
+		return
+	}
+	p := keepFaults(base.plan, base.trial, func(faults.Fault) bool { return true })
+	var tookNoEffect []int
+	for i := range p.Faults {
+		f := &p.Faults[i]
+		span, happened := base.trial.times.faults[f.Ref]
+		switch {
+		case f.Episode == 0:
+		case f.ForGood:
+			return // only an episode can keep a consumer away
+		case !happened:
+			tookNoEffect = append(tookNoEffect, f.Ref)
+		default:
+			spec, _ := faults.Find(f.Kind)
+			f.Episode, f.Await, f.Until = 0, nil, nil
+			f.Anchor = faults.Anchor{At: max(0, span.From-base.trial.ChaosBegan)}
+			f.For = min(max(span.To-span.From, spec.MinFor), spec.MaxFor)
+			f.Target = base.trial.targetOf(f.Ref)
+			p.Phases.Chaos = max(p.Phases.Chaos, f.Anchor.At+f.For+tail)
+		}
+	}
+	p = keepFaults(p, base.trial, func(f faults.Fault) bool { return !slices.Contains(tookNoEffect, f.Ref) })
+	p.Episodes, p.Phases.Quiet = nil, nil
+	s.try(ctx, p)
+}
+
+// targetOf returns the process that a fault has hit.
+func (t Trial) targetOf(ref int) string {
+	return t.Faults[slices.IndexFunc(t.Faults, func(e faults.Entry) bool { return e.Ref == ref })].Target
+}
