@@ -119,7 +119,7 @@ func (x episodeSpace) partitionNeeds(crash []faults.Kind) (list []need) {
 // powerLossModels lists the models that the system promises to survive.
 func (x episodeSpace) powerLossModels() []string {
 	switch {
-	case x.isFragile(target.FragileDirectory), x.reliesOnReplicas():
+	case x.isFragile(target.FragileDirectory), x.reliesOnReplicas(), x.plainDisks:
 		return []string{""}
 	case x.isFragile(target.FragileTear):
 		return []string{faults.ModelTotal, faults.ModelUntorn}

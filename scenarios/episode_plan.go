@@ -10,6 +10,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/form"
+	"pestle/internal/worlds"
 	"pestle/systems/target"
 )
 
@@ -118,10 +119,11 @@ func (s Scenario) addEpisodes(seed uint64, p *Plan) *stepWriter {
 		groups = p.Groups
 		s.delayMessages(p)
 	}
-	w := &stepWriter{
-		space: s.episodeSpace(p.Workload, groups), plan: p, at: p.Phases.Chaos + faults.Clearance,
-		traces: filePointsRunIn(s.selectedWorld(), s.Target) == nil,
-	}
+	w := &stepWriter{space: s.episodeSpace(p.Workload, groups), plan: p, at: p.Phases.Chaos + faults.Clearance}
+	// A failure of Pestle's own cluster is repeated in the simulator, which has no file operations.
+	isOwnCluster := Own(s.Target) && clustered(s.Target)
+	w.traces = !isOwnCluster && filePointsRunIn(s.selectedWorld(), s.Target) == nil
+	w.space.plainDisks = s.keepsDisksPlain(seed, w.space)
 	channel := p.Workload.channelFor(heldChannel, slices.MinFunc)
 	for i, e := range w.space.draw(seed, s.furtherEpisodes()) {
 		if e.Queue != faults.Empty && e.Queue != faults.Delayed {
@@ -131,6 +133,22 @@ func (s Scenario) addEpisodes(seed uint64, p *Plan) *stepWriter {
 	}
 	p.Phases.Chaos = w.at + faults.Clearance
 	return w
+}
+
+// keepsDisksPlain reports whether a seed leaves the impaired disks and the models of a power loss to its
+// neighbours. Those put a cluster on FUSE for the whole run, which slows the scenario's own faults down.
+// Only an odd seed does so, and only if the settings of both neighbours allow all that its own do.
+func (s Scenario) keepsDisksPlain(seed uint64, own episodeSpace) bool {
+	isRealCluster := clustered(s.Target) && len(s.nodes) == 1 && !worlds.IsSimulated(s.selectedWorld())
+	if own.thorough || !isRealCluster || seed%2 == 0 || own.isFragile(target.FragileTear) {
+		return false
+	}
+	allowsLess := func(neighbour uint64) bool {
+		other := own
+		other.target = s.drawSettings(neighbour).Target
+		return len(other.list()) < len(own.list())
+	}
+	return !allowsLess(seed+1) && (seed == 1 || !allowsLess(seed-1))
 }
 
 // addHandover ends the faults of a plan with the episode that kills a consumer. No restart of a broker

@@ -26,6 +26,8 @@ type episodeSpace struct {
 	leftOut  []string      // The parts that the scenario omits or avoids.
 	groups   []string      // The groups of episodes that the seed runs.
 	thorough bool          // The scenario has "faults: hazards", which also strikes a broker whose settings are unsafe.
+
+	plainDisks bool // No episode impairs a disk, and no power loss has a model.
 }
 
 // episodeSpace returns the space of a plan with this workload, in the selected world.
@@ -107,6 +109,9 @@ func (x episodeSpace) allowsBlow(blow faults.Kind) bool {
 }
 
 func (x episodeSpace) allowsImpairment(impairment string) bool {
+	if x.plainDisks && (Episode{Impairment: impairment}).group() == diskGroup {
+		return false
+	}
 	survivesExit := x.allowsBlow(faults.Kill) // a broker may exit at a disk error
 	switch impairment {
 	case failingWrites:

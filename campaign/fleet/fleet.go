@@ -277,7 +277,7 @@ func demandsOf(s scenarios.Scenario, from uint64) (required []string, timeout ti
 		if err != nil {
 			return nil, 0, err
 		}
-		timeout = max(timeout, runTimeout(plan.Phases))
+		timeout = max(timeout, runTimeout(plan))
 		if len(plan.Properties) == 0 {
 			required = nil
 		} else if i == 0 || required != nil {
@@ -290,9 +290,9 @@ func demandsOf(s scenarios.Scenario, from uint64) (required []string, timeout ti
 
 // runTimeout returns how long a worker may be silent during one run: the maximum length of the
 // plan's phases, plus a margin. Simulated runs are far faster, even when repeated.
-func runTimeout(p scenarios.Phases) time.Duration {
+func runTimeout(p scenarios.Plan) time.Duration {
 	const beside = 2 * time.Minute // for startup, faults that heal late and graceful shutdown
-	return time.Duration(p.WarmUpWithin+p.Chaos+p.DrainWithin) + beside
+	return time.Duration(p.Phases.WarmUpWithin+p.ExpectedChaos()+p.Phases.DrainWithin) + beside
 }
 
 // runSeeds runs every seed that has no final result yet.

@@ -34,7 +34,7 @@ avoidable:
     reason: No episode fails a write, because Artemis 2.40.0 can acknowledge a message whose write has failed.
     episodes: [failing-writes]
 
-# Every seed has an episode for each hazard, and draws this many more.
+# The seeds have episodes for the hazards, and each draws this many more.
 episodes: 6
 
 faults:

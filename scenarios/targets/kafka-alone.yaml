@@ -45,7 +45,7 @@ phases:
 
 features: {work: 100%, batches: 70%}
 
-# Every seed has an episode for each hazard, and draws this many more.
+# The seeds have episodes for the hazards, and each draws this many more.
 episodes: 3
 
 faults:

@@ -74,7 +74,7 @@ avoidable:
     reason: The workload's topic is not compacted, because on Kafka 4.4.0 a replica can then miss a transaction's marker, and a share group can stay at a removed offset.
     sets: {target.settings.cleanup: delete}
 
-# Every seed has an episode for each hazard, and draws this many more.
+# The seeds have episodes for the hazards, and each draws this many more.
 episodes: 3
 
 faults:

@@ -41,7 +41,7 @@ avoidable:
     reason: The clock jumps only backward, because NATS 2.15.4 may not redeliver a message that was in flight while its clock was hours ahead.
     sets: {faults.jump.offset: -24h..-1s}
 
-# Every seed has an episode for each hazard, and draws this many more.
+# The seeds have episodes for the hazards, and each draws this many more.
 episodes: 10
 
 faults:

@@ -91,7 +91,7 @@ avoidable:
     reason: The blocks have their default size, because on a busy machine a replica of NATS 2.15.4 can roll small ones too slowly to catch up.
     sets: {target.settings.thresholds: default}
 
-# Every seed has an episode for each hazard, and draws this many more.
+# The seeds have episodes for the hazards, and each draws this many more.
 episodes: 3
 
 faults:

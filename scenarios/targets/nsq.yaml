@@ -38,7 +38,7 @@ omits:
     reason: In the group restart-loop, consumers are killed at least 1.5 s apart. No result with closer kills is on record.
     restores: {faults.again.after.delay: 500ms..3s}
 
-# Every seed has an episode for each hazard, and draws this many more.
+# The seeds have episodes for the hazards, and each draws this many more.
 episodes: 1
 
 faults:

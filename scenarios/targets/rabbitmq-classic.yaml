@@ -47,7 +47,7 @@ avoidable:
     reason: No write fails, because a full disk makes RabbitMQ 4.2.5 delete the messages of its classic queues.
     episodes: [failing-writes]
 
-# Every seed has an episode for each hazard, and draws this many more.
+# The seeds have episodes for the hazards, and each draws this many more.
 episodes: 2
 
 faults:

@@ -47,7 +47,7 @@ avoidable:
     sets: {faults.isolated.group: partitions, faults.bridged.group: partitions, faults.one-way.group: partitions, faults.spread.chance: 99.9%}
     episodes: [partition, lagging-replica]
 
-# Every seed has an episode for each hazard, and draws this many more.
+# The seeds have episodes for the hazards, and each draws this many more.
 episodes: 3
 
 faults:

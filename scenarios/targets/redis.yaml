@@ -47,7 +47,7 @@ avoidable:
     reason: Every power loss drops unsynced writes whole, because ext4 can keep a file's new size without its data, and Redis does not start if its file ends in zeros (redis-torn-write).
     sets: {faults.plain.model: untorn, faults.during-slow.model: untorn}
 
-# Every seed has an episode for each hazard, and draws this many more.
+# The seeds have episodes for the hazards, and each draws this many more.
 episodes: 10
 
 faults:
