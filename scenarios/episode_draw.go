@@ -214,33 +214,43 @@ func (e Episode) risk() int {
 
 // deal returns the episodes of the next seed.
 func (d *dealer) deal(needs []need, further int) (drawn []drawnEpisode) {
+	began := d.dealt
 	for _, n := range needs {
-		if e, found := d.best(n.accepts); found {
+		if e, found := d.best(func(c *candidate) bool { return n.accepts(c.Episode) }); found {
 			drawn = append(drawn, drawnEpisode{e, n.recipe})
 		}
 	}
+	// No further episode repeats one of its seed, or in a large space one of its round. A small space
+	// would leave only the least useful episodes for the last seeds.
+	mayRepeatUpTo := began
+	if len(d.candidates) >= 2*seedsPerRound*further {
+		mayRepeatUpTo = 0
+	}
 	for range further {
-		isNew := func(e Episode) bool {
-			return !slices.ContainsFunc(drawn, func(earlier drawnEpisode) bool { return earlier.Episode == e })
-		}
-		if e, found := d.best(isNew); found {
+		if e, found := d.best(func(c *candidate) bool { return d.lastDealt[c.whole()] <= mayRepeatUpTo }); found {
 			drawn = append(drawn, drawnEpisode{Episode: e})
 		}
 	}
 	return drawn
 }
 
+// whole returns the combination of all the candidate's parts.
+func (c *candidate) whole() int { return c.combinations[len(c.combinations)-1] }
+
 // best deals the accepted episode whose combinations are the least recent.
-func (d *dealer) best(accepts func(Episode) bool) (e Episode, found bool) {
+func (d *dealer) best(accepts func(*candidate) bool) (e Episode, found bool) {
 	var best *candidate
 	highest := -1
 	for i := range d.candidates {
 		c := &d.candidates[i]
+		if !accepts(c) {
+			continue
+		}
 		age := 0
 		for _, combination := range c.combinations {
 			age += d.weights[combination] * min(d.dealt-d.lastDealt[combination], d.memory)
 		}
-		if score := age * c.preference; score > highest && accepts(c.Episode) {
+		if score := age * c.preference; score > highest {
 			best, highest = c, score
 		}
 	}
