@@ -260,7 +260,8 @@ func (w *stepWriter) downtime() int64 { return w.random.Between(20, 300) * milli
 
 func (w *stepWriter) blow() faults.Fault {
 	f := faults.Fault{Kind: w.Blow, For: w.downtime()}
-	if models := w.space.powerLossModels(); w.Blow == faults.PowerLoss {
+	if w.Blow == faults.PowerLoss {
+		models := w.space.powerLossModels()
 		f.Model = pick(w.random, models)
 		if slices.Contains(models, w.model) {
 			f.Model = w.model
@@ -312,10 +313,14 @@ func (w *stepWriter) addAtFileOperation(f faults.Fault, victims []string) {
 	if !w.atWriting {
 		operation = pick(w.random, []string{"write", "write", "sync", "sync", "read"})
 	}
+	files := faults.MessageFiles
+	if operation == "write" && w.space.isFragile(target.FragileWrite) { // the blow could leave half a message, as a failed write does
+		files = "*"
+	}
 	f.Episode, f.Overlap = len(w.plan.Episodes), true
 	for _, name := range victims {
 		f.Target = name
-		f.Anchor.After = &faults.Event{Point: operation + " " + faults.MessageFiles, Count: 1, Process: name}
+		f.Anchor.After = &faults.Event{Point: operation + " " + files, Count: 1, Process: name}
 		w.faults = append(w.faults, f)
 	}
 }

@@ -125,7 +125,8 @@ func partCombinations(list []Episode, size int) map[string]bool {
 	var extend func(parts []string, prefix string, left int)
 	extend = func(parts []string, prefix string, left int) {
 		for i, part := range parts {
-			if named := fmt.Sprint(prefix, len(parts)-i, part); left == 1 {
+			named := fmt.Sprint(prefix, len(parts)-i, part)
+			if left == 1 {
 				found[named] = true
 			} else {
 				extend(parts[i+1:], named, left-1)
@@ -133,7 +134,8 @@ func partCombinations(list []Episode, size int) map[string]bool {
 		}
 	}
 	for _, e := range list {
-		if parts := e.parts(); e.Victim != VictimConsumer {
+		if e.Victim != VictimConsumer {
+			parts := e.parts()
 			extend(parts[:], "", size)
 		}
 	}

@@ -107,7 +107,8 @@ func (l *Ledger) observeDelivery(e *history.Event) {
 		return
 	}
 	m := l.message(e.ID)
-	switch d := &m.copies[channel]; e.Ev {
+	d := &m.copies[channel]
+	switch e.Ev {
 	case history.Consume:
 		d.delivered, d.holder, d.dueAt = true, e.Src, 0
 		l.deliveredAt[e.Channel] = max(l.deliveredAt[e.Channel], e.T)
