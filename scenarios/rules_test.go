@@ -15,6 +15,8 @@ func brokenRules(s Scenario, p Plan) []string {
 	bad := func(format string, args ...any) { wrong = append(wrong, fmt.Sprintf(format, args...)) }
 
 	s = s.withNodes(int64(p.Target.Size()))
+	// The steps of episodes have no lines, and are timed by the run.
+	p.Faults = slices.DeleteFunc(slices.Clone(p.Faults), func(f faults.Fault) bool { return f.Episode != 0 })
 	type stretch struct {
 		faults.Fault
 		from, to int64
