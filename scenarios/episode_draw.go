@@ -116,15 +116,16 @@ func (x episodeSpace) partitionNeeds(crash []faults.Kind) (list []need) {
 	return []need{isolation, stays}
 }
 
-// powerLossModels lists the models that the system promises to survive.
+// powerLossModels lists the models that the system promises to survive, and the scenario does not leave out.
 func (x episodeSpace) powerLossModels() []string {
-	switch {
-	case x.isFragile(target.FragileDirectory), x.reliesOnReplicas(), x.plainDisks:
-		return []string{""}
-	case x.isFragile(target.FragileTear):
-		return []string{faults.ModelTotal, faults.ModelUntorn}
+	models := without([]string{faults.ModelTotal, faults.ModelUntorn, faults.ModelPOSIX}, x.leftOut...)
+	if x.isFragile(target.FragileTear) {
+		models = without(models, faults.ModelPOSIX)
 	}
-	return []string{faults.ModelTotal, faults.ModelUntorn, faults.ModelPOSIX}
+	if len(models) == 0 || x.isFragile(target.FragileDirectory) || x.reliesOnReplicas() || x.plainDisks {
+		return []string{""}
+	}
+	return models
 }
 
 // growsFiles reports whether a full disk can be expected to fail a write. Pestle's own broker allocates

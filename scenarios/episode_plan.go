@@ -36,7 +36,7 @@ func episodeKeys() []form.Key {
 func omittedPartsKey(list string) form.Key {
 	return form.Key{
 		Path: list + "[]." + episodesKey, Shape: form.Slugs, Hi: maxOmissions,
-		About: "The parts that no episode has while the trigger is left out, such as partition or slow-disk.",
+		About: "The parts that no episode has while the trigger is left out, such as partition or slow-disk. The list can also name models of a power loss.",
 	}
 }
 
@@ -76,12 +76,13 @@ func (s Scenario) whyNoEpisodes() string {
 
 // withOmittedParts returns the scenario with the parts of episodes that its omissions leave out.
 func (s Scenario) withOmittedParts() (Scenario, error) {
+	allowed := append(partNames(), faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal)
 	for _, list := range []string{omitsKey, avoidableKey} {
 		for i := range s.file.Count(list) {
 			at := form.Join(list, strconv.Itoa(i))
 			parts := s.file.List(at+"."+episodesKey, nil)
-			if wrong := without(parts, partNames()...); len(wrong) > 0 {
-				return s, s.contradiction(at+"."+episodesKey, "include %q%s allowed: %s", wrong[0], form.OrSemicolon(form.DidYouMean(wrong[0], partNames())), strings.Join(partNames(), ", "))
+			if wrong := without(parts, allowed...); len(wrong) > 0 {
+				return s, s.contradiction(at+"."+episodesKey, "include %q%s allowed: %s", wrong[0], form.OrSemicolon(form.DidYouMean(wrong[0], allowed)), strings.Join(allowed, ", "))
 			}
 			if slices.ContainsFunc(s.knownOmissions, func(o Omission) bool { return o.Name == s.file.Text(at+".name") }) {
 				s.omittedParts = append(s.omittedParts, parts...)

@@ -197,6 +197,17 @@ func TestEpisodesLeaveOut(t *testing.T) {
 	}
 }
 
+func TestAnAvoidedModelOfAPowerLossIsNotDrawn(t *testing.T) {
+	for settings, want := range map[string]bool{"": true, "avoid=all": false} {
+		drawn := slices.ContainsFunc(plansOf(t, "targets/nats-alone", WorldProcess, 1, 4, strings.Fields(settings)...), func(p Plan) bool {
+			return slices.ContainsFunc(p.Faults, func(f faults.Fault) bool { return f.Model == faults.ModelPOSIX })
+		})
+		if drawn != want {
+			t.Errorf("with %q: drawn is %t, want %t", settings, drawn, want)
+		}
+	}
+}
+
 func TestTheLargestPlanOfEpisodesIsValid(t *testing.T) {
 	plansOf(t, "hazards", WorldProcess, 1, 2, "target.nodes=5", fmt.Sprint("episodes=", maxEpisodes))
 }

@@ -40,6 +40,9 @@ avoidable:
   - name: forward-clock-jump
     reason: The clock jumps only backward, because NATS 2.15.4 may not redeliver a message that was in flight while its clock was hours ahead.
     sets: {faults.jump.offset: -24h..-1s}
+  - name: partly-undone-directories
+    reason: A power loss undoes all unsynced changes of directories or none, because NATS 2.15.4 stays unhealthy if its probe file comes back (nats-probe-file).
+    episodes: [posix, untorn]
 
 # The seeds have episodes for the hazards, and each draws this many more.
 episodes: 10

@@ -58,6 +58,10 @@ func natsBugs() []signature {
 			return stuckInRestore(log)
 		},
 	}, {
+		Bug:    Bug{"nats-probe-file", "a single server stays unhealthy if a crash leaves its probe file behind", "", "nats-2154-a-leftover-probe-file-fails-the-health-check"},
+		system: "nats", trigger: []step{{kinds: "kill power-loss"}}, causes: notReady,
+		evidence: func(s sighting) bool { return s.loggedBy("JetStream account '_test_") > 0 },
+	}, {
 		Bug:    Bug{"nats-7567", "with the default sync interval, one power loss undoes acknowledged writes", issues + "7567", "nats-2154-one-power-loss-undoes-acknowledged-writes"},
 		system: "nats", trigger: []step{{kinds: "partition"}, {kinds: "pause", during: true}, {kinds: "power-loss", during: true}},
 		causes: lost + lostValues + "last-value/condition-ignored last-value/store-stuck position-consistency ack-position-order confirmed-finish",

@@ -18,6 +18,7 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 		{"nats-7549", "file-damage", "last-value/value-lost", ""},
 		{"nats-damaged-sequence", "file-damage", "comes-back/broker-absent", "Server is ready\nStarting nats-server\nStarting restore for stream"},
 		{"nats-damaged-sequence", "file-damage", "comes-back/broker-crashed", "server.(*msgBlock).indexCacheBuf(0x1)"},
+		{"nats-probe-file", "power-loss", "comes-back/broker-absent", "JetStream account '_test_17' could not be resolved"},
 		{"nats-7567", "partition pause power-loss", "last-value/value-stale", ""},
 		{"nats-interest-move", "reassign", "no-data-loss/requeued-message-lost", "All consumers not online"},
 		{"nats-scale-up-kill", "set-replicas kill", "comes-back/broker-absent", "catchup aborted, no leader for stream"},
