@@ -125,7 +125,7 @@ func (c *Checker) note(e *history.Event) error {
 		if by != nil {
 			by.heldUntil = never
 		}
-	case history.NoteReleased:
+	case history.NoteAnswering:
 		if by != nil {
 			by.heldUntil = e.T
 		}

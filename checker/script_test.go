@@ -171,7 +171,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 		e.Topic, e.Channel = testTopic, args[0]
 	case "stored":
 		e.Topic, e.Channel, e.ID = testTopic, args[0], longID(args[1])
-	case "stopped", "connected", "disconnected", "tick", "replayed", "deaf", "holding", "released", "credit", "mistake":
+	case "stopped", "connected", "disconnected", "tick", "replayed", "deaf", "holding", "answering", "credit", "mistake":
 	case "met-messages":
 	default:
 		err = fmt.Errorf("there is no event %q", words[2])

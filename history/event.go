@@ -145,8 +145,8 @@ const (
 	NoteForgot       = "forgot"       // Src deliberately leaves message ID at Pos unanswered, so that it times out
 	NoteHungUp       = "hung-up"      // the consumer Src is about to disconnect from Target instead of answering message ID at Pos
 	NoteDeaf         = "deaf"         // the consumer Src stops reading from its connections for Defer ns
-	NoteHolding      = "holding"      // the consumer Src answers no further delivery until its next NoteReleased or NoteStarted
-	NoteReleased     = "released"     // the consumer Src answers its deliveries again
+	NoteHolding      = "holding"      // the consumer Src answers no further delivery until its next NoteAnswering or NoteStarted
+	NoteAnswering    = "answering"    // the consumer Src answers its deliveries again
 	NoteCredit       = "credit"       // the consumer Src is about to set RDY to Size (possibly 0) on every broker, for at least Defer ns
 	NoteAssigned     = "assigned"     // Src is now Channel's only reader of a partition of Topic, starting at Pos; Try is the assignment round
 	NoteCommitted    = "committed"    // the target confirmed that Channel has finished all messages before Pos in that partition

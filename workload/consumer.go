@@ -109,7 +109,7 @@ func (c *Consumer) Step(now int64, e Event, fx *Effects) {
 		c.holding = true
 		c.recorder.note(now, history.NoteHolding, history.Event{Channel: c.cfg.Channel}, fx)
 	case EvRelease:
-		c.recorder.note(now, history.NoteReleased, history.Event{Channel: c.cfg.Channel}, fx)
+		c.recorder.note(now, history.NoteAnswering, history.Event{Channel: c.cfg.Channel}, fx)
 		c.release(now)
 	case EvStop:
 		c.done = true
