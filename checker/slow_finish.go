@@ -17,6 +17,8 @@ type slowFinishes struct {
 type slowFinish struct {
 	noted int64 // Time of the consumer's first note about it.
 	taken int64 // Time at which the broker took it, or stillPending.
+
+	redelivered bool // Its message has been delivered again since.
 }
 
 // finishKey identifies the delivery that a finish answers. Several deliveries share one if the
@@ -67,6 +69,17 @@ func finishKeyOf(d *delivery) finishKey { return finishKey{d.stream, d.position,
 // of returns the finish of d if that was slow, and otherwise nil.
 func (f *slowFinishes) of(d *delivery) *slowFinish { return f.latest(finishKeyOf(d), d.deliveredAt) }
 
+// ofSummary is like of for a delivery that was rebuilt from a summary, which lacks its count. next is
+// the count of the redelivery, which is the same if the system does not count.
+func (f *slowFinishes) ofSummary(d *delivery, next int) *slowFinish {
+	for _, attempts := range []int{next - 1, next} {
+		if x := f.latest(finishKey{d.stream, d.position, attempts}, d.deliveredAt); x != nil && !x.redelivered {
+			return x
+		}
+	}
+	return nil
+}
+
 // finishedTooLate reports whether the broker has not taken the finish of d within the lease.
 func (p *deliveryGuarantee) finishedTooLate(d *delivery) bool {
 	x := p.slowFinishes.of(d)
@@ -77,6 +90,12 @@ func (p *deliveryGuarantee) finishedTooLate(d *delivery) bool {
 // the broker took its finish, and so explains the redelivery e. The evidence may follow the redelivery.
 func (p *deliveryGuarantee) timeoutBeforeFinish(m *message, d *delivery, e *history.Event) func() excuseCause {
 	known, key := p.slowFinishes.of(d), finishKeyOf(d)
+	if d.by == &p.run.unknownConsumer {
+		known = p.slowFinishes.ofSummary(d, e.Attempts)
+	}
+	if known != nil {
+		known.redelivered = true
+	}
 	sent, leased, redelivered := m.firstAttempt(), d.leased, e.T
 	// A later note with the same key is about the redelivery, unless the first finish was too recent to be noted.
 	mayFollow := e.Attempts != key.attempts || d.finished == 0 || d.finished >= redelivered-crossingTime

@@ -18,9 +18,10 @@ func TestSlowFinishExplainsOnlyAPossibleTimeout(t *testing.T) {
 		5900 o1 consume p1-1 @1
 		5910 o1 finish p1-1 @1`
 	const (
-		pending   = "+ 530 o1 finish-pending p1-1 @1 attempts=1"
-		uncounted = "+ 6000 o1 consume p1-1 @1 attempts=1"
-		again     = "+ 6000 o1 consume p1-1 @1 attempts=2"
+		pending    = "+ 530 o1 finish-pending p1-1 @1 attempts=1"
+		uncounted  = "+ 6000 o1 consume p1-1 @1 attempts=1"
+		again      = "+ 6000 o1 consume p1-1 @1 attempts=2"
+		summarised = "+ 4000 p1 attempt 2" // any event after the finish has settled
 	)
 	forgetful := testConfig()
 	forgetful.Unpromised = map[string]string{AckFinality: "the system does not promise it"}
@@ -32,6 +33,9 @@ func TestSlowFinishExplainsOnlyAPossibleTimeout(t *testing.T) {
 	}{
 		{"the finish was taken at once", prompt, []string{again}, true},
 		{"it was never taken", prompt, []string{pending, again}, false},
+		{"it was never taken, and only a summary is left", prompt, []string{pending, summarised, again}, false},
+		{"the same without a count", prompt, []string{pending, summarised, uncounted}, false},
+		{"it was taken at once, and only a summary is left", prompt, []string{summarised, again}, true},
 		{"it was taken after the timeout", prompt, []string{pending, "+ 5700 o1 finish-taken p1-1 @1 attempts=1", again}, false},
 		{"it was slow, but in time", prompt, []string{pending, "+ 900 o1 finish-taken p1-1 @1 attempts=1", again}, true},
 		{"no timeout can have passed", prompt, []string{pending, "+ 900 o1 consume p1-1 @1 attempts=2"}, true},
