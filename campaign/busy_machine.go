@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/procfs"
@@ -89,7 +90,8 @@ func (m machineLoad) describeStarvation() string {
 // explain returns a clause if the load explains the error that ended a run, and otherwise "".
 func (m machineLoad) explain(text string) string {
 	_, ofSetup := setup.Parse(text)
-	ofHarness := !ofSetup || engineTimeoutText.MatchString(text)
+	ofTarget := ofSetup || strings.Contains(text, "did not become ready")
+	ofHarness := !ofTarget || engineTimeoutText.MatchString(text)
 	switch {
 	case !timeoutText.MatchString(text):
 		return ""
