@@ -38,7 +38,7 @@ func (o *runObjects) startDisks(ctx context.Context, disks []holder.Layers, copi
 	if err != nil {
 		return held, err
 	}
-	defer client.Close()
+	defer client.Close() //nolint:errcheck // its calls have returned their own errors
 	for _, layers := range disks {
 		added, err := client.Add(ctx, layers)
 		if err != nil {

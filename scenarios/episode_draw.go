@@ -179,8 +179,9 @@ func newDealer(all []Episode, r *random.Stream, memory int) *dealer {
 	numbers := map[[5]string]int{}
 	for _, e := range all {
 		c := candidate{Episode: e, preference: e.risk() * int(r.Between(90, 110))}
-		for subset := 1; subset < 1<<len(e.parts()); subset++ {
-			combination := e.parts()
+		parts := e.parts()
+		for subset := 1; subset < 1<<len(parts); subset++ {
+			combination := parts
 			for i := range combination {
 				if subset&(1<<i) == 0 {
 					combination[i] = "*"

@@ -28,8 +28,9 @@ func Peers(pid int) (peers []netip.AddrPort) {
 			open[target] = true
 		}
 	}
-	overIPv4, _ := fs.NetTCP() // the kernel may lack a protocol
-	overIPv6, _ := fs.NetTCP6()
+	// The kernel may lack a protocol.
+	overIPv4, _ := fs.NetTCP()  //nolint:staticcheck // netlink is faster, which a few sockets do not need
+	overIPv6, _ := fs.NetTCP6() //nolint:staticcheck // the same
 	for _, socket := range append(overIPv4, overIPv6...) {
 		remote, valid := netip.AddrFromSlice(socket.RemAddr)
 		if valid && socket.St == established && open[fmt.Sprintf("socket:[%d]", socket.Inode)] {

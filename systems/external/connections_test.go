@@ -35,7 +35,7 @@ func TestAProducersProgramIsConnectedOnlyWhereItHasAConnection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.Close()
+	defer c.Close() //nolint:errcheck // nothing was written
 	if e := <-events; e.Kind != workload.EvConnected || e.Target != "broker-2" {
 		t.Errorf("the first event is %+v, want a connection to broker-2", e)
 	}

@@ -25,7 +25,7 @@ func served(t *testing.T) (net.Listener, func() *net.UnixConn) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { conn.Close() })
+		t.Cleanup(func() { _ = conn.Close() })
 		return conn
 	}
 }
