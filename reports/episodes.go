@@ -17,13 +17,22 @@ type Episode struct {
 	Began     int64 `json:"began"`     // when it began, counted from the history's first event; -1 if it never did
 	Ended     int64 `json:"ended"`     // when it ended; -1 if it never did
 	Struck    bool  `json:"struck"`    // whether its blow took effect
+	Impaired  bool  `json:"impaired"`  // whether its impairment took effect
 	Messages  int   `json:"messages"`  // how many messages were then in its state; for an empty queue, how many were left
 	Recovered bool  `json:"recovered"` // whether the brokers served again
 	Recovery  int64 `json:"recovery"`  // the time from the end of its last fault until then, or until the run stopped waiting
+
+	impairments []int // the numbers of its impairment's faults
 }
 
-// Tested reports whether the episode's blow met the state of the queue that it was drawn for.
-func (e Episode) Tested() bool { return e.Struck && (e.Messages == 0) == (e.Queue == faults.Empty) }
+// Tested reports whether the episode's faults took effect, and its blow met the state of the queue
+// that it was drawn for.
+func (e Episode) Tested() bool {
+	metState := (e.Messages == 0) == (e.Queue == faults.Empty)
+	return e.Struck && metState && !e.lacksImpairment()
+}
+
+func (e Episode) lacksImpairment() bool { return e.Impairment != "" && !e.Impaired }
 
 // Episodes returns what the history shows of each episode of the plan.
 func (t *Tally) Episodes() []Episode { return t.episodes }
@@ -32,10 +41,19 @@ func (t *Tally) Episodes() []Episode { return t.episodes }
 func plannedEpisodes(plan scenarios.Plan) (list []Episode) {
 	for i, e := range plan.Episodes {
 		if slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Episode == i+1 }) {
-			list = append(list, Episode{Number: i + 1, Episode: e, Began: faults.Never, Ended: faults.Never})
+			list = append(list, Episode{Number: i + 1, Episode: e, Began: faults.Never, Ended: faults.Never, impairments: impairmentsOf(plan, i+1)})
 		}
 	}
 	return list
+}
+
+func impairmentsOf(plan scenarios.Plan, episode int) (refs []int) {
+	for _, f := range plan.Faults {
+		if spec, _ := faults.Find(f.Kind); f.Episode == episode && spec.Class != faults.OfProcess {
+			refs = append(refs, f.Ref)
+		}
+	}
+	return refs
 }
 
 func (t *Tally) observeEpisode(e *history.Event) {
@@ -52,6 +70,7 @@ func (t *Tally) observeEpisode(e *history.Event) {
 	}
 	if end, ok := e.EpisodeEnd(); ok {
 		x.Ended = e.T - t.Origin
+		x.Impaired = slices.ContainsFunc(x.impairments, t.TookEffect)
 		x.Struck, x.Messages = end.Struck, end.Messages
 		x.Recovered, x.Recovery = end.Recovered, end.Recovery
 	}
@@ -91,6 +110,8 @@ func (e Episode) describeMet() string {
 		return "the run ended first"
 	case !e.Struck:
 		return "its blow had no effect"
+	case e.lacksImpairment():
+		return "its impairment had no effect"
 	case e.Queue == faults.Empty && e.Messages == 0:
 		return "an empty queue"
 	case e.Queue == faults.Empty:

@@ -34,3 +34,17 @@ func TestAnEpisodeCountsOnlyIfItsBlowMetItsState(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEpisodeCountsOnlyIfItsImpairmentTookEffect(t *testing.T) {
+	plan := scenarios.Plan{
+		Episodes: []scenarios.Episode{{Queue: faults.Held, Impairment: "failing-syncs", Blow: faults.Kill}},
+		Faults:   []faults.Fault{{Ref: 1, Episode: 1, Kind: faults.FsyncError}, {Ref: 2, Episode: 1, Kind: faults.Kill}},
+	}
+	for ref, want := range map[int]bool{1: true, 2: false} {
+		effect := history.Event{Ev: history.Fault, Edge: history.EdgeEffective, Ref: ref}
+		end := history.EpisodeEnd{Number: 1, Struck: true, Messages: 4}.Note()
+		if got := Count(plan, []history.Event{effect, end}).Episodes()[0].Tested(); got != want {
+			t.Errorf("after an effect of fault %d, tested is %t", ref, got)
+		}
+	}
+}

@@ -106,8 +106,8 @@ func (m *Machine) holds(c faults.Condition, w *wait, ending *action) bool {
 		return m.hasStruck()
 	case faults.Healed:
 		return !slices.ContainsFunc(m.actions, onBroker)
-	case faults.Restarted:
-		return !m.hasBlowsLeft() && m.blowsHaveEnded()
+	case faults.Restarted: // a step that waits for this is itself a blow that is left
+		return m.blowsHaveEnded() && (ending == nil || !m.hasBlowsLeft())
 	case faults.Started:
 		return m.hasStruck() && m.blowsHaveEnded() && !slices.ContainsFunc(e.blows, isStarting)
 	case faults.TakenOver:

@@ -33,6 +33,7 @@ type recipe struct {
 	failure   faults.Kind // The fault that fails writes.
 	once      bool        // Only one write fails.
 	model     string      // The model of a power loss.
+	reboots   bool        // The second blow is a power loss, as soon as the brokers are started.
 	atWriting bool        // The second blow comes at the first write of messages.
 }
 
@@ -88,6 +89,13 @@ func (x episodeSpace) needs() []need {
 		need{queues: waiting, impairment: failingWrites, blows: kill, moment: justAfter, victims: all, recipe: recipe{failure: faults.DiskWriteShort, once: true}},
 		need{queues: waiting, impairment: failingSyncs, blows: powerLoss, moment: justAfter, victims: all, recipe: recipe{model: faults.ModelTotal}},
 	)
+	survivesBlackout := x.allowsBlow(faults.PowerLoss) && !x.reliesOnReplicas()
+	if survivesBlackout && x.selects(Episode{Blow: faults.PowerLoss}) { // a broker may not sync what it writes in its shutdown
+		list = append(list, need{queues: backlog, blows: stop, moment: inRecovery, victims: all, recipe: recipe{reboots: true}})
+	}
+	if !clustered(x.target) { // delays and leases end while it is down
+		list = append(list, need{queues: []faults.Evidence{faults.Delayed}, blows: kill, recipe: recipe{outlasts: true}})
+	}
 	if slices.Contains(x.powerLossModels(), faults.ModelPOSIX) {
 		list = append(list, need{queues: []faults.Evidence{faults.Publishing}, blows: powerLoss, victims: all, recipe: recipe{model: faults.ModelPOSIX}})
 	}

@@ -223,7 +223,7 @@ func (w *stepWriter) impairment(victims []string) (f faults.Fault, targets []str
 	default:
 		return w.isolation(victims)
 	}
-	if w.hasDiskErrors() && !w.needed && w.Moment == restartInside && w.random.Permille(500) {
+	if w.hasDiskErrors() && w.Moment == restartInside && (w.Queue == faults.Empty || w.random.Permille(500)) {
 		f.Files = "" // a start also writes other files, and syncs directories
 	}
 	return f, victims, met
@@ -293,6 +293,9 @@ func (w *stepWriter) strikeInRecovery(victims []string) {
 	namesBrokers := !faults.IsSelector(victims[0])
 	canCut := w.Blow != faults.Stop && !w.space.target.Existing()
 	switch {
+	case w.reboots:
+		w.await(when(faults.Restarted, 0, stepWithin))
+		w.add(faults.Fault{Kind: faults.PowerLoss, Model: w.space.powerLossModels()[0], For: w.downtime(), Maybe: true}, victims...)
 	case w.traces && namesBrokers && (w.atWriting || w.random.Permille(700)):
 		w.addAtFileOperation(again, victims)
 	case canCut && (w.atWriting || w.random.Permille(500)):

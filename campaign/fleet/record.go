@@ -35,7 +35,7 @@ func simulate(ctx context.Context, plan scenarios.Plan) (result.Record, error) {
 	tally := reports.NewTally(plan)
 	first, check, err := campaign.Simulate(ctx, sim.Options{Plan: plan, DiscardHistories: true, Sink: func(e *history.Event) error {
 		w.observe(*e)
-		if e.Ev == history.Note { // only the episodes are needed
+		if e.Ev == history.Note || e.Ev == history.Fault { // only the episodes are needed
 			tally.Observe(e)
 		}
 		return nil
