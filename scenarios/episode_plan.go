@@ -158,6 +158,12 @@ func (s Scenario) addHandover(w *stepWriter, p *Plan) {
 	if w == nil {
 		return
 	}
+	for _, f := range p.Faults { // it must also follow what a fault with "when: last" triggers
+		if after := f.Anchor.After; after != nil && after.Fault != 0 {
+			end := p.Faults[after.Fault-1].Anchor.At + after.Delay + f.For + faults.Settle
+			p.Phases.Chaos = max(p.Phases.Chaos, end)
+		}
+	}
 	if !slices.Contains(s.omittedParts, VictimConsumer) {
 		w.at = p.Phases.Chaos + faults.Clearance
 		w.writeHandover(p.Workload.channelFor(handoverChannel, slices.MaxFunc), s.hasHazardFaults())

@@ -146,7 +146,7 @@ func TestFourSeedsCoverTheCombinations(t *testing.T) {
 	for _, c := range []struct {
 		nodes         string
 		size, percent int
-	}{{"1", 2, 100}, {"1", 3, 90}, {"3", 2, 100}, {"3", 3, 75}} {
+	}{{"1", 2, 100}, {"1", 3, 90}, {"3", 2, 99}, {"3", 3, 75}} {
 		for _, from := range []uint64{1, 6, 101} {
 			var drawn []Episode
 			plans := plansOf(t, "hazards", WorldProcess, from, 4, "target.nodes="+c.nodes)

@@ -82,8 +82,6 @@ func TestEveryFaultTakesEffect(t *testing.T) {
 		planned, never := 0, 0
 		for seed := uint64(1); seed <= seeds; seed++ {
 			p := expand(t, s, seed)
-			// The steps of episodes wait for evidence, which the fake cluster does not have. They come last in the list.
-			p.Faults = slices.DeleteFunc(p.Faults, func(f faults.Fault) bool { return f.Episode != 0 })
 			free := slices.ContainsFunc(p.Faults, func(f faults.Fault) bool {
 				return f.Anchor.After != nil && f.Anchor.After.Point != "" && !f.AtFilePoint()
 			})
@@ -118,6 +116,8 @@ func rehearse(p Plan) []faults.Entry {
 		asked int64
 		state int
 	}
+	// The steps of episodes wait for evidence, which the fake cluster does not have. They come last in the list.
+	p.Faults = slices.DeleteFunc(slices.Clone(p.Faults), func(f faults.Fault) bool { return f.Episode != 0 })
 	sched := faults.New(p.Faults, p.Phases.Quiet, p.Phases.Chaos)
 	var active []running
 	brokers, points := brokersOf(p.Target), faults.Points()
