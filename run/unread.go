@@ -50,7 +50,9 @@ func suitsUnreadChannel(load scenarios.Workload) bool {
 	lasts := func(c scenarios.Consumer) bool {
 		return c.Late == 0 && !strings.HasSuffix(c.Channel, scenarios.Ephemeral)
 	}
-	return slices.ContainsFunc(load.Consumers, lasts) && !load.ConsumeAfterChaos && len(load.Deeds) == 0 && !slices.Contains(load.Channels(), unreadChannel)
+	hasChannelFromStart := slices.ContainsFunc(load.Consumers, lasts) && !load.ConsumeAfterChaos
+	nameIsFree := !slices.Contains(load.Channels(), unreadChannel)
+	return hasChannelFromStart && nameIsFree && len(load.Deeds) == 0
 }
 
 func fitsUnreadChannel(plan scenarios.Plan) bool {

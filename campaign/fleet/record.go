@@ -155,8 +155,10 @@ func recordOfReal(carried campaign.Result, w *runMetrics) result.Record {
 	r.Elapsed, r.Version = carried.Run.Elapsed, carried.Run.Environment.Target
 	r.TooSlow = r.Outcome == reports.Inconclusive && gap.IsAboutLoad(carried.Run.Reason(carried.Verdict))
 	r.Overloaded = r.TooSlow || r.Outcome == reports.Inconclusive && w.starved
-	if i := slices.IndexFunc(carried.Run.Skipped, isBusyMachine); i >= 0 { // what else is missing follows from it
-		r.Missing = []string{carried.Run.Skipped[i].Reason}
+	// A busy machine causes the other gaps of the run, so the record names only that reason.
+	busy := slices.IndexFunc(carried.Run.Skipped, isBusyMachine)
+	if busy >= 0 {
+		r.Missing = []string{carried.Run.Skipped[busy].Reason}
 	}
 	r.OnlyGaps = carried.Verdict.OnlyGaps && carried.Run.Outcome(checker.Verdict{Status: checker.Pass}) == reports.Passed
 	if r.Outcome == reports.Passed || r.OnlyGaps {
