@@ -21,7 +21,7 @@ func declareMessageOrdering() declaration {
 			Slug: MessageOrdering, Class: Safety,
 			Statement:  "within one partition with a single consumer, a message that was acked before another was sent is delivered first",
 			Needs:      "the run must check the order of two messages, with a fault that took effect between them",
-			Exemptions: "order is not required of deferred and requeued messages, or of a message whose first delivery may have been lost to a fault, a message timeout or a dead consumer that a rejoining broker revived",
+			Exemptions: "order is not required of deferred and requeued messages, or of a message whose first delivery may have been lost to a fault, a message timeout, a broker that waited for CPU or a dead consumer that a rejoining broker revived",
 			Headline:   "Message {id} was delivered after a message that was sent later",
 		},
 		causes: []Cause{
@@ -46,6 +46,8 @@ func declareMessageOrdering() declaration {
 //   - A message that first arrives with attempts > 1, if there was a disruption since
 //     shortly before it was sent. An earlier delivery never reached a handler, so its order
 //     is unknown. With OrderUndisturbed this holds for any value of attempts.
+//   - A message that first arrives with attempts > 1, if a broker has waited for CPU since it was
+//     sent. The consumer may have given up the request that the first delivery answered.
 //   - With Config.RevivesConsumers, a message that first arrives with attempts > 1 while a broker
 //     rejoins to which a consumer of the channel had been connected.
 //   - An event recovered from a killed client's state file, which lacks the attempts field.
@@ -109,6 +111,9 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, by *consumer, conn
 	o.newest = max(o.newest, m.firstUnrefusedTry())
 	if e.Attempts > 1 || p.run.cfg.Order == OrderUndisturbed {
 		excused := p.run.onStream(s, conn, sent-failoverLag, anyDisruption) | messageTimeout.when(p.run.leaseOver(sent, e.T))
+		if e.Attempts > 1 {
+			excused |= p.run.onBrokers.since(anyBroker, sent, cpuStarved)
+		}
 		if e.Attempts > 1 && p.run.cfg.RevivesConsumers {
 			excused |= p.revivedSince(s, sent-noticeLag)
 		}

@@ -58,6 +58,32 @@ func TestARejoiningBrokerExcusesOnlyMarkedRedeliveries(t *testing.T) {
 	}
 }
 
+// At 20 s, a message arrives after one that was sent later.
+func TestAStarvedBrokerExcusesOnlyMarkedRedeliveries(t *testing.T) {
+	for name, c := range map[string]struct {
+		starvedAt, attempts int
+		want                int64
+	}{
+		"marked, after the broker was starved": {starvedAt: 21000, attempts: 2},
+		"not marked":                           {starvedAt: 21000, attempts: 1, want: 1},
+		"starved before the send":              {starvedAt: 10000, attempts: 2, want: 1},
+	} {
+		events := script(fmt.Sprintf(`
+			0 h ready broker-1
+			10 o1 connected target=broker-1
+			20000 p1 attempt 1
+			20001 p1 ack 1
+			20002 p1 attempt 2
+			20003 p1 ack 2
+			21500 o1 consume p1-2 @2 target=broker-1
+			21600 o1 consume p1-1 @1 attempts=%d target=broker-1`, c.attempts),
+		).edit(t, fmt.Sprintf("+ %d h starved broker-1 defer=500", c.starvedAt)).events(t)
+		if got := verdictOf(t, testConfig(), events).property(t, MessageOrdering).Total; got != c.want {
+			t.Errorf("%s: %d violations, want %d", name, got, c.want)
+		}
+	}
+}
+
 func TestAMessageThatIsDeliveredBeforeItsAckCountsForOrder(t *testing.T) {
 	const lateAcks script = `
 		100 p1 attempt 1
