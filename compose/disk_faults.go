@@ -75,6 +75,24 @@ func (d *diskSet) wake(ctx context.Context, p *pod) error {
 	return d.apply(ctx, "wake", p, (*holder.Client).Wake)
 }
 
+var _ driver.DiskServer = (*podGroup)(nil)
+
+// MeterDisk implements driver.DiskServer.
+func (g *podGroup) MeterDisk(ctx context.Context, process string) (ran, waited time.Duration) {
+	p := g.byName[process]
+	if p == nil || !g.disks.hasFaults(p) {
+		return 0, 0
+	}
+	// The broker's exit reports a holder that has failed.
+	_ = g.disks.apply(ctx, "measure", p, func(c *holder.Client, ctx context.Context, number int) error {
+		t, err := c.Meter(ctx, number)
+		ran += t.Ran
+		waited += t.Waited
+		return err
+	})
+	return ran, waited
+}
+
 // unblockAfter is the time that a kill gets to reach a broker before its disk is suspected of keeping it alive.
 const unblockAfter = 300 * time.Millisecond
 

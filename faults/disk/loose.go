@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"sync/atomic"
 	"syscall"
 
 	"pestle/faults"
@@ -22,6 +23,9 @@ import (
 // except for data whose sync failed (see Rewind), or unless LoseWrites is called.
 type Loose struct {
 	Disk
+
+	// Requests counts the requests for which a program has waited. The file system raises it.
+	Requests atomic.Int64
 
 	files     map[uint64]*held
 	unswept   int // the operations since the latest sweep

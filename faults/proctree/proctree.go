@@ -68,9 +68,14 @@ type Meter struct {
 // runnable but waited for a CPU, since the last call. Both are summed over the threads that
 // still exist.
 func (m *Meter) Read(pid int) (ran, waited time.Duration) {
+	u := m.usageOf(Of(pid))
+	return u.ran, u.waited
+}
+
+func (m *Meter) usageOf(pids []int) (u usage) {
 	before := m.threads
 	m.threads = map[int]procfs.ProcSchedstat{}
-	for _, pid := range Of(pid) {
+	for _, pid := range pids {
 		threads, _ := procfs.AllThreads(pid) // empty if the process has just exited
 		for _, t := range threads {
 			now, err := t.Schedstat()
@@ -78,9 +83,10 @@ func (m *Meter) Read(pid int) (ran, waited time.Duration) {
 				continue
 			}
 			m.threads[t.PID] = now
-			ran += time.Duration(now.RunningNanoseconds - before[t.PID].RunningNanoseconds)
-			waited += time.Duration(now.WaitingNanoseconds - before[t.PID].WaitingNanoseconds)
+			u.ran += time.Duration(now.RunningNanoseconds - before[t.PID].RunningNanoseconds)
+			u.waited += time.Duration(now.WaitingNanoseconds - before[t.PID].WaitingNanoseconds)
+			u.turns += int64(now.RunTimeslices - before[t.PID].RunTimeslices)
 		}
 	}
-	return ran, waited
+	return u
 }

@@ -24,26 +24,50 @@ type Metering interface {
 	Meter(ctx context.Context, process string) (ran, waited time.Duration)
 }
 
+// DiskServer is a Host that serves the file operations of some brokers itself.
+type DiskServer interface {
+	// MeterDisk returns how long that server ran and waited for a CPU for a process's requests since the last call.
+	MeterDisk(ctx context.Context, process string) (ran, waited time.Duration)
+}
+
+// ProcessMeter measures a process together with the parts of the harness for which it waits.
+type ProcessMeter struct {
+	Host    Host
+	Process string
+	tree    proctree.Meter
+}
+
+// Read returns how long they ran and how long they waited for a CPU since the last call.
+func (m *ProcessMeter) Read(ctx context.Context) (ran, waited time.Duration) {
+	ran, waited = m.readTree(ctx)
+	if host, ok := m.Host.(DiskServer); ok {
+		diskRan, diskWaited := host.MeterDisk(ctx, m.Process)
+		return ran + diskRan, waited + diskWaited
+	}
+	return ran, waited
+}
+
+func (m *ProcessMeter) readTree(ctx context.Context) (ran, waited time.Duration) {
+	switch host := m.Host.(type) {
+	case Metering:
+		return host.Meter(ctx, m.Process)
+	case FileTracer: // a broker also waits while its tracer has no CPU
+		return m.tree.Read(host.RootPid(m.Process))
+	}
+	return m.tree.Read(m.Host.Pid(ctx, m.Process))
+}
+
 // watchStarvation records for how long a process was starved of CPU in each interval, until the
 // run ends.
 func (l *runner) watchStarvation(process string) {
-	var m proctree.Meter
-	read := func(ctx context.Context, process string) (ran, waited time.Duration) {
-		if host, ok := l.Host.(FileTracer); ok { // a broker also waits while its tracer has no CPU
-			return m.Read(host.RootPid(process))
-		}
-		return m.Read(l.Host.Pid(ctx, process))
-	}
 	const shortest = meterEvery - meterEvery/starvedShare // no time is skipped during a reading
-	if host, ok := l.Host.(Metering); ok {
-		read = host.Meter
-	}
+	m := ProcessMeter{Host: l.Host, Process: process}
 	for last := runclock.Real(); wait.Sleep(l.ctx, meterEvery); {
 		length := runclock.RealSince(last)
 		if length < shortest { // much of the interval was skipped
 			continue
 		}
-		ran, waited := read(l.ctx, process)
+		ran, waited := m.Read(l.ctx)
 		last += length
 		if starved := starvedFor(length, ran, waited); starved > 0 {
 			l.post(func() {

@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"context"
 	"testing"
 	"time"
 )
@@ -17,6 +18,38 @@ func TestOnlyTimeWithoutACPUIsStarvation(t *testing.T) {
 		const ms = time.Millisecond
 		if got := starvedFor(time.Second, c.ran*ms, c.waited*ms); got != c.want*ms {
 			t.Errorf("a broker that %s was starved for %v, want %v", name, got, c.want*ms)
+		}
+	}
+}
+
+// servedHost has one broker whose disk it serves. Each pair has the ms of running and of waiting for a CPU.
+type servedHost struct {
+	Host
+	broker, disk [2]time.Duration
+}
+
+func (h servedHost) Meter(context.Context, string) (ran, waited time.Duration) {
+	return h.broker[0] * time.Millisecond, h.broker[1] * time.Millisecond
+}
+
+func (h servedHost) MeterDisk(context.Context, string) (ran, waited time.Duration) {
+	return h.disk[0] * time.Millisecond, h.disk[1] * time.Millisecond
+}
+
+func TestABrokerIsStarvedWhileItsDiskWaitsForACPU(t *testing.T) {
+	type times = [2]time.Duration
+	for name, c := range map[string]struct {
+		host servedHost
+		want time.Duration
+	}{
+		"waits for a starved disk":         {servedHost{broker: times{50, 100}, disk: times{50, 600}}, 700 * time.Millisecond},
+		"is slow on an idle machine":       {servedHost{broker: times{50, 5}, disk: times{50, 5}}, 0},
+		"keeps its disk busy all the time": {servedHost{broker: times{400, 300}, disk: times{600, 300}}, 0},
+	} {
+		m := ProcessMeter{Host: c.host, Process: "broker-1"}
+		ran, waited := m.Read(t.Context())
+		if got := starvedFor(time.Second, ran, waited); got != c.want {
+			t.Errorf("a broker that %s was starved for %v, want %v", name, got, c.want)
 		}
 	}
 }

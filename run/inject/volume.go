@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"pestle/faults"
 	"pestle/faults/disk"
 	"pestle/faults/disk/mount"
+	"pestle/faults/proctree"
 	"pestle/internal/loopdisk"
 	"pestle/internal/ondisk"
 )
@@ -43,6 +45,9 @@ type Volume struct {
 	overDevice string // the path of the device of over; see OnDevice
 
 	posix bool // the broker may get a power loss that undoes directory changes
+
+	metering sync.Mutex // guards server
+	server   proctree.ServerMeter
 }
 
 // NeedsFUSE reports whether f needs the fault-injecting file system.
@@ -228,6 +233,17 @@ func (v *Volume) Idle(idle bool) {
 	if v != nil && v.disk != nil {
 		v.disk.Idle(idle)
 	}
+}
+
+// MeterServer returns how long the server of the FUSE file system, which is this process, ran and waited for a
+// CPU for the broker's requests since the last call. v may be nil.
+func (v *Volume) MeterServer() (ran, waited time.Duration) {
+	if v == nil || v.disk == nil {
+		return 0, 0
+	}
+	v.metering.Lock()
+	defer v.metering.Unlock()
+	return v.server.Read(v.disk.Requests.Swap(0))
 }
 
 // Inject implements Injector for disk faults.

@@ -2,12 +2,16 @@ package process
 
 import (
 	"context"
+	"time"
 
 	"pestle/run/driver"
 	"pestle/run/internal/fileops"
 )
 
-var _ driver.FileTracer = (*Host)(nil)
+var (
+	_ driver.FileTracer = (*Host)(nil)
+	_ driver.DiskServer = (*Host)(nil)
+)
 
 // Pid implements driver.Host. It returns 0 for an external broker, and never a tracer.
 func (h *Host) Pid(_ context.Context, process string) int {
@@ -24,6 +28,11 @@ func (h *Host) RootPid(process string) int {
 		return c.process.Pid
 	}
 	return 0
+}
+
+// MeterDisk implements driver.DiskServer.
+func (h *Host) MeterDisk(_ context.Context, process string) (ran, waited time.Duration) {
+	return h.volumes[process].MeterServer()
 }
 
 // pid returns the process that runs the child's command, or 0. c may be nil.

@@ -19,6 +19,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
+	"time"
 
 	"pestle/faults"
 	"pestle/faults/disk"
@@ -59,6 +60,9 @@ type Request struct {
 	Fault faults.Fault `json:",omitzero"`
 	Seed  uint64
 }
+
+// Times are those of inject.Volume.MeterServer.
+type Times struct{ Ran, Waited time.Duration }
 
 // Client calls a holder. It is safe for concurrent use.
 type Client struct{ calls *rpc.Client }
@@ -112,6 +116,11 @@ func (c *Client) Idle(ctx context.Context, number int) ([]disk.Imposed, error) {
 // Survey returns what has been written to a disk since the setup.
 func (c *Client) Survey(ctx context.Context, disk int) (ondisk.Content, error) {
 	return call[ondisk.Content](ctx, c, "Survey", Request{Disk: disk})
+}
+
+// Meter returns how long the holder ran and waited for a CPU for a disk's requests since the last call.
+func (c *Client) Meter(ctx context.Context, disk int) (Times, error) {
+	return call[Times](ctx, c, "Meter", Request{Disk: disk})
 }
 
 // CutPower drops a disk's unsynced data, and gives it a new device. It describes the loss if that is known.

@@ -154,6 +154,13 @@ func (s *service) Survey(r Request, found *ondisk.Content) error {
 	})
 }
 
+func (s *service) Meter(r Request, t *Times) error {
+	return s.with(r, func(v *inject.Volume) error {
+		t.Ran, t.Waited = v.MeterServer()
+		return nil
+	})
+}
+
 func (s *service) CutPower(r Request, lost *string) error {
 	return s.with(r, func(v *inject.Volume) (err error) {
 		*lost, err = v.CutPower(r.Fault, r.Seed)

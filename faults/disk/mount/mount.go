@@ -79,7 +79,8 @@ func (m *Mount) serve(source, fileSystem string) error {
 		return errors.Join(fmt.Errorf("mount: %w", err), syscall.Close(fd))
 	}
 	always := time.Hour // long caching is safe: the files change only through this mount
-	m.server, err = fuse.NewServer(fs.NewNodeFS(&node{root.(*fs.LoopbackNode), m}, &fs.Options{EntryTimeout: &always, AttrTimeout: &always}),
+	nodes := fs.NewNodeFS(&node{root.(*fs.LoopbackNode), m}, &fs.Options{EntryTimeout: &always, AttrTimeout: &always})
+	m.server, err = fuse.NewServer(counted{nodes, &m.disk.Requests},
 		fmt.Sprintf("/dev/fd/%d", fd), &fuse.MountOptions{
 			ExplicitDataCacheControl: true, // this package invalidates cached data itself
 			DisableXAttrs:            true, // otherwise the kernel requests an xattr before every write

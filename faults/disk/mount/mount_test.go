@@ -256,3 +256,18 @@ func TestAnAimedFullDiskFailsOnlyTheFilesOfMessages(t *testing.T) {
 		}
 	}
 }
+
+func TestEachWriteAndSyncIsARequest(t *testing.T) {
+	_, d, dir := over(t)
+	f, err := os.Create(filepath.Join(dir, "journal"))
+	must(t, err)
+	defer f.Close()
+	d.Requests.Store(0)
+	for range 5 {
+		_, err := f.WriteString("message")
+		must(t, errors.Join(err, f.Sync()))
+	}
+	if got := d.Requests.Load(); got != 10 {
+		t.Errorf("five writes and five syncs count as %d requests", got)
+	}
+}

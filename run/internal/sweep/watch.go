@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"pestle/faults/proctree"
 	"pestle/history"
 	"pestle/internal/wait"
 	"pestle/run/driver"
@@ -40,9 +39,9 @@ func (t *trial) tick(ctx context.Context) {
 }
 
 func (t *trial) meter(ctx context.Context) {
-	var m proctree.Meter
+	m := driver.ProcessMeter{Host: t.Host, Process: t.broker.node.Name}
 	for last := time.Now(); wait.Sleep(ctx, meterEvery); last = time.Now() {
-		ran, waited := m.Read(t.Host.RootPid(t.broker.node.Name))
+		ran, waited := m.Read(ctx)
 		starved := min(waited, time.Since(last)-ran) // a broker's threads also wait for each other
 		t.broker.starved.Add(int64(max(starved, 0)))
 	}
