@@ -154,14 +154,8 @@ func (r *launcher) openDataDirs(ctx context.Context) error {
 		if dir == "" {
 			continue
 		}
-		var archive bytes.Buffer
-		w := tar.NewWriter(&archive)
-		header := &tar.Header{Typeflag: tar.TypeDir, Name: path.Base(dir) + "/", Mode: 0o777, ModTime: time.Now()}
-		if err := errors.Join(w.WriteHeader(header), w.Close()); err != nil {
-			return err
-		}
 		broker := scenarios.BrokerName(i + 1)
-		err := r.engine.api.CopyToContainer(ctx, r.objects.name(broker), path.Dir(dir), &archive, container.CopyToContainerOptions{})
+		err := r.engine.openDir(ctx, r.objects.name(broker), dir)
 		// The engine copies nothing into a project's read-only container, whose volume stays as Docker makes it.
 		isReadOnly := err != nil && r.Plan.Target.Image == "" && strings.Contains(err.Error(), "read-only")
 		if err != nil && !isReadOnly {
@@ -169,6 +163,22 @@ func (r *launcher) openDataDirs(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// openDir lets every user write to a directory of a container. The directory may be a symbolic link, as
+// /var/lib/rabbitmq is in Bitnami's image.
+func (e *Engine) openDir(ctx context.Context, id, dir string) error {
+	found, err := e.api.ContainerStatPath(ctx, id, dir)
+	if err == nil && found.LinkTarget != "" { // after an error, the copy reports the cause
+		dir = found.LinkTarget
+	}
+	var archive bytes.Buffer
+	w := tar.NewWriter(&archive)
+	header := &tar.Header{Typeflag: tar.TypeDir, Name: path.Base(dir) + "/", Mode: 0o777, ModTime: time.Now()}
+	if err := errors.Join(w.WriteHeader(header), w.Close()); err != nil {
+		return err
+	}
+	return e.api.CopyToContainer(ctx, id, path.Dir(dir), &archive, container.CopyToContainerOptions{})
 }
 
 // dataDirs returns, for each broker, the directory to which Pestle gives a volume, or "".

@@ -38,6 +38,7 @@ func TestAnImageGetsTheTargetsSettings(t *testing.T) {
 		{"targets/kafka-safe", "bitnami/kafka target.flags=[--override=a.b=1]", "KAFKA_CFG_A_B:1", ""},
 		{"targets/kafka-safe", "bitnami/kafka target.flags=[--override=a.b_c=1]", "", "no way to write"},
 		{"targets/kafka-safe", "redpandadata/redpanda", "--seeds=broker-1:9093", ""},
+		{"targets/kafka-safe", "redpandadata/redpanda", "target:/etc/redpanda/.bootstrap.yaml", ""},
 		{"targets/nats-safe", "nats", "sync_interval: always", ""},
 		{"targets/nsq-safe", "nsqio/nsq", "--sync-every=1", ""},
 		{"targets/rabbitmq-safe", "rabbitmq target.nodes=3", "nodes.3 = broker-3@broker-3", ""},

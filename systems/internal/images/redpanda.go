@@ -122,6 +122,15 @@ func secureRedpanda(b *broker, node *form.Node, settings options, listener strin
 	b.refuse(noAccount)
 }
 
+// redpandaBootstrap has the properties of a small cluster. With this file, Redpanda ignores the cluster properties
+// of development mode, which include write caching. The file does not name that property, because a release
+// before 24.1 would refuse to start.
+const redpandaBootstrap = `group_topic_partitions: 3
+group_initial_rebalance_delay: 0
+log_segment_size_min: 1
+storage_min_free_bytes: 10485760
+`
+
 func redpandaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, error) {
 	if t.Settings["read_from"] == "follower" || t.Settings["timeouts"] == "short" || cmp.Or(t.Settings["group_protocol"], "classic") != "classic" {
 		return Recipe{}, errors.New("the settings read_from, timeouts and group_protocol do not apply to Redpanda")
@@ -134,5 +143,6 @@ func redpandaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, e
 	if n.Number > 1 {
 		command = append(command, "--seeds="+at.Nodes[0].Peer)
 	}
-	return Recipe{Command: append(command, t.Flags...), Data: "/var/lib/redpanda/data"}, nil
+	files := map[string]string{"/etc/redpanda/.bootstrap.yaml": redpandaBootstrap}
+	return Recipe{Command: append(command, t.Flags...), Files: files, Data: "/var/lib/redpanda/data"}, nil
 }
