@@ -176,9 +176,13 @@ func (p *ackFinality) checkRedelivery(m *message, d *delivery, s *stream, conn *
 	if d.certainty != durable && a.final == 0 {
 		return
 	}
+	finished := " by " + p.run.at(max(a.final, d.finished))
+	if p.run.isFromSummary(d) && a.final == 0 {
+		finished = ""
+	}
 	violation := newViolation(e, causeRedeliveredAfterFinish,
-		"%s was redelivered to %s on %s at %s (position %.80q, attempts %d), although it had been durably finished on that channel by %s",
-		e.ID, e.Src, s, p.run.at(e.T), e.Pos, e.Attempts, p.run.at(max(a.final, d.finished)))
+		"%s was redelivered to %s on %s at %s (position %.80q, attempts %d), although it had been durably finished on that channel%s",
+		e.ID, e.Src, s, p.run.at(e.T), e.Pos, e.Attempts, finished)
 	switch {
 	case d.certainty == durable, conn.newest >= a.final, conn.broker == a.finalBy && conn.openedAt >= a.final:
 		p.add(violation)

@@ -21,6 +21,7 @@ func TestAFailedStartUnderAFault(t *testing.T) {
 		"it crashes again after the heal":       {kind: "disk-full", edits: []string{"+ 2000 h crashed broker-1", "+ 3100 h restarted broker-1", "+ 3500 h crashed broker-1"}, want: 1},
 		"it exits again after the heal":         {kind: "disk-full", edits: []string{"+ 2000 h exited broker-1", "+ 3100 h restarted broker-1", "+ 3500 h exited broker-1"}, want: 1},
 		"an available target notices late":      {kind: "disk-full", edits: []string{"+ 9000 h exited broker-1"}, available: true},
+		"an available target exits once healed": {kind: "disk-full", edits: []string{"+ 2000 h exited broker-1", "+ 3100 h restarted broker-1", "+ 3500 h exited broker-1"}, available: true, want: 1},
 		"it needs a restart on the healed disk": {kind: "disk-full", edits: []string{"+ 10 h ready broker-1", "+ 9000 h restarted broker-1", "+ 9500 h ready broker-1"}},
 		"that restart is too slow":              {kind: "disk-full", edits: []string{"+ 10 h ready broker-1", "+ 9000 h restarted broker-1", "+ 19000 h ready broker-1"}, want: 1},
 		"a slow disk earns no restart":          {kind: "disk-slow", edits: []string{"+ 10 h ready broker-1", "+ 9000 h ready broker-1"}, want: 1},
@@ -85,5 +86,25 @@ func TestDamageExcusesARefusalButNoHang(t *testing.T) {
 		if p := verdictOf(t, testConfig(), events).property(t, ComesBack); p.Total != c.want {
 			t.Errorf("%s: %v", name, p.Violations)
 		}
+	}
+}
+
+// The first start takes 4 s and the recovery bound is 9 s, so the restart could have taken until 23 s.
+func TestABrokerThatIsReadyAgainMayNotRefuseUntilItsDeadline(t *testing.T) {
+	const refused script = `
+		0 h phase boot
+		3900 h ready broker-1
+		4000 h phase warm-up
+		5000 h fault kill broker-1 effective 1
+		6000 h restarted broker-1
+		6000 h fault kill broker-1 ended 1
+		6500 h ready broker-1
+		22000 p1 attempt 1
+		22001 p1 fail 1 text=LOADING
+		30000 h tick`
+	cfg := testConfig()
+	cfg.Exact, cfg.Recovery = false, 9e9
+	if v := verdictOf(t, cfg, refused.events(t)); v.property(t, Refusals).Total != 1 {
+		t.Errorf("want one violation, got\n%s", explain(v))
 	}
 }

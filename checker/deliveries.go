@@ -359,3 +359,7 @@ func (c *Checker) reopen(p *producer, counter uint64, t *topic, facts compactMes
 	p.open[counter] = m
 	return m
 }
+
+// isFromSummary reports whether a delivery was rebuilt from the summary of an old message. Its
+// consumer is then unknown, and its times are only lower bounds: those of the send.
+func (r *run) isFromSummary(d *delivery) bool { return d.by == &r.unknownConsumer }

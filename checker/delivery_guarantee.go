@@ -96,9 +96,13 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		p.explained++
 		return
 	}
+	previous := " at " + p.run.at(d.deliveredAt)
+	if p.run.isFromSummary(d) {
+		previous = ""
+	}
 	violation := newViolation(e, causeUnexplainedRedelivery,
-		"%s, sent at %s, was redelivered on %s at %s (position %.80q, attempts %d), although no requeue, timeout or fault followed its previous delivery at %s",
-		e.ID, p.run.at(m.firstAttempt()), s, p.run.at(e.T), e.Pos, e.Attempts, p.run.at(d.deliveredAt))
+		"%s, sent at %s, was redelivered on %s at %s (position %.80q, attempts %d), although no requeue, timeout or fault followed its previous delivery%s",
+		e.ID, p.run.at(m.firstAttempt()), s, p.run.at(e.T), e.Pos, e.Attempts, previous)
 	held := e.T
 	if d.finished > 0 {
 		held = d.finished
@@ -114,7 +118,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		p.add(violation)
 	case d.requeuedAt > 0, d.requeuedLate, p.run.leaseOver(d.leased, held), d.rivalIsDue(e.T):
 		p.explained++
-	case d.by == &p.run.unknownConsumer && p.excuse(p.run.disruptedSince(s, d.deliveredAt)): // The checker kept only a summary of this old message, so its previous consumer is unknown.
+	case p.run.isFromSummary(d) && p.excuse(p.run.disruptedSince(s, d.deliveredAt)): // The checker kept only a summary of this old message, so its previous consumer is unknown.
 	case p.excuse(p.run.onPath(causesRedelivery, ways...) | s.since(d.deliveredAt+1, reassignment)):
 	case p.excuse(p.electedInTransit(d)):
 	case !p.run.cfg.Exact && p.excuse(p.run.onBrokers.since(d.broker, max(m.firstAttempt(), d.deliveredAt-noticeLag), badClock)): // The message timeout started before the delivery arrived, so a slightly earlier clock fault can explain it.

@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -256,5 +257,29 @@ func TestBackgroundClientSetupIsNotStartupTime(t *testing.T) {
 	}
 	if c.run.boot != 1e9 {
 		t.Errorf("the first start took %d ns", c.run.boot)
+	}
+}
+
+func TestAHoldExcusesAMissingDeliveryOnlyOnItsChannelAndWhileItLasts(t *testing.T) {
+	base := script("0 h phase boot\n1 h ready broker-1\n1 h ready broker-2\n1 h ready broker-3\n2 o1 connected target=broker-1\n100 h fault kill broker-3 effective 1")
+	for n := 1; n <= 40; n++ {
+		base += script(fmt.Sprintf("\n%d p1 attempt %d\n%d p1 ack %[2]d", 1000*n, n, 1000*n+1))
+	}
+	for name, c := range map[string]struct {
+		edits []string
+		fails bool
+	}{
+		"no hold":                   {fails: true},
+		"the hold lasts":            {edits: []string{"+ 50 o1 holding"}},
+		"the hold has ended":        {edits: []string{"+ 50 o1 holding", "+ 2500 o1 answering"}, fails: true},
+		"a hold on another channel": {edits: []string{"+ 50 s1 holding"}, fails: true},
+	} {
+		cfg := testConfig()
+		cfg.Available = true
+		v := verdictOf(t, cfg, base.edit(t, c.edits...).events(t))
+		onOrdered := func(x Violation) bool { return x.Channel == "ordered" && x.Code == causeNoDeliveryWhileAvailable }
+		if fails := slices.ContainsFunc(v.property(t, ConsumerProgress).Violations, onOrdered); fails != c.fails {
+			t.Errorf("%s: fails is %v, want %v\n%s", name, fails, c.fails, explain(v))
+		}
 	}
 }

@@ -90,7 +90,7 @@ func (p *deliveryGuarantee) finishedTooLate(d *delivery) bool {
 // the broker took its finish, and so explains the redelivery e. The evidence may follow the redelivery.
 func (p *deliveryGuarantee) timeoutBeforeFinish(m *message, d *delivery, e *history.Event) func() excuseCause {
 	known, key := p.slowFinishes.of(d), finishKeyOf(d)
-	if d.by == &p.run.unknownConsumer {
+	if p.run.isFromSummary(d) {
 		known = p.slowFinishes.ofSummary(d, e.Attempts)
 	}
 	if known != nil {

@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -36,6 +37,8 @@ func TestSlowFinishExplainsOnlyAPossibleTimeout(t *testing.T) {
 		{"it was never taken, and only a summary is left", prompt, []string{pending, summarised, again}, false},
 		{"the same without a count", prompt, []string{pending, summarised, uncounted}, false},
 		{"it was taken at once, and only a summary is left", prompt, []string{summarised, again}, true},
+		{"it was slow but in time, and only a summary is left", prompt, []string{pending, "+ 900 o1 finish-taken p1-1 @1 attempts=1", summarised, again}, true},
+		{"it explains only one redelivery of a summary", prompt, []string{pending, summarised, uncounted, "+ 11000 p1 attempt 3", "+ 12000 o1 consume p1-1 @1 attempts=1"}, true},
 		{"it was taken after the timeout", prompt, []string{pending, "+ 5700 o1 finish-taken p1-1 @1 attempts=1", again}, false},
 		{"it was slow, but in time", prompt, []string{pending, "+ 900 o1 finish-taken p1-1 @1 attempts=1", again}, true},
 		{"no timeout can have passed", prompt, []string{pending, "+ 900 o1 consume p1-1 @1 attempts=2"}, true},
@@ -80,6 +83,33 @@ func TestLaterDeliveriesDoNotProveAFinishThatTheBrokerHasNotTaken(t *testing.T) 
 		for _, slug := range []string{AckFinality, DeliveryGuarantee} {
 			if fails := v.property(t, slug).Status == Fail; fails != c.fails {
 				t.Errorf("%s: %s fails is %v, want %v\n%s", name, slug, fails, c.fails, explain(v))
+			}
+		}
+	}
+}
+
+func TestAViolationGivesNoTimeThatASummaryLacks(t *testing.T) {
+	const redelivered script = `
+		0 h phase boot
+		1 o1 connected
+		100 p1 attempt 1
+		102 p1 ack 1
+		500 o1 consume p1-1 @1
+		510 o1 finish p1-1 @1
+		4500 o1 consume p1-1 @1 attempts=2`
+	for want, edits := range map[string][]string{
+		"its previous delivery at 0.500000 s": nil,
+		"its previous delivery":               {"+ 4000 p1 attempt 2"}, // any event after the finish has settled
+	} {
+		cfg := testConfig()
+		cfg.Streams = cfg.Streams[:1]
+		v := verdictOf(t, cfg, redelivered.edit(t, edits...).events(t))
+		if list := v.property(t, DeliveryGuarantee).Violations; len(list) != 1 || !strings.HasSuffix(list[0].Detail, want) {
+			t.Errorf("want one violation that ends with %q, got %+v", want, list)
+		}
+		for _, violation := range v.property(t, AckFinality).Violations {
+			if strings.HasSuffix(violation.Detail, "by 0.100000 s") {
+				t.Errorf("the time of the send stands for that of the finish: %s", violation.Detail)
 			}
 		}
 	}
