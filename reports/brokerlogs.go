@@ -113,8 +113,8 @@ func (s *summary) logs() string {
 	return b.String()
 }
 
-// addLogSteps adds the first occurrence of the most important log entries to the failure
-// timeline, unless it quotes the logs already.
+// addLogSteps adds the most important log entries to the failure timeline, unless it quotes the
+// logs already. Each is placed at its first occurrence in the time that led to the violation.
 func (t *storyBuilder) addLogSteps(run Run) {
 	if run.BrokerLogs == nil || worlds.IsSimulated(run.World) {
 		return
@@ -124,11 +124,27 @@ func (t *storyBuilder) addLogSteps(run Run) {
 	}
 	added := 0
 	for _, g := range run.BrokerLogs.Groups {
-		if at := t.origin + g.First; g.Severity.Alarming() && at <= t.proven && added < storyLogGroups {
+		process, at := t.firstOccurrence(g)
+		if g.Severity.Alarming() && process != "" && added < storyLogGroups {
 			added++
-			t.add(at, StepLogged, g.Sources[0].Process, "", "%s logged: %s", g.Sources[0].Process, elide(logLine(g), 300))
+			t.add(at, StepLogged, process, "", "%s logged: %s", process, elide(logLine(g), 300))
 		}
 	}
+}
+
+// firstOccurrence returns who first logged an entry of a group in the time that led to the
+// violation, and when. The process is "" if none did.
+func (t *storyBuilder) firstOccurrence(g evidence.Group) (process string, first int64) {
+	for _, source := range g.Sources {
+		for _, offset := range append([]int64{source.First, source.Last}, source.Times...) {
+			at := t.origin + offset
+			inPeriod := at >= t.relevance.since && at <= t.proven
+			if inPeriod && (process == "" || at < first) {
+				process, first = source.Process, at
+			}
+		}
+	}
+	return process, first
 }
 
 // logsView is the page's section about the brokers' logs.

@@ -45,6 +45,7 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 			text, label = text+labelled(label, reason), ""
 		}
 		noBacklog := gap.Of(verdict.Gaps, gap.NoBacklog)
+		slowStart := run.slowStartAdvice(verdict)
 		switch {
 		case run.Partial:
 			next = run.Command
@@ -52,10 +53,15 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 			next = "pestle check " + format.QuotedPath(dir) + " --verbose"
 		case len(run.skipped()) > 0:
 			next = run.doctorCommand()
+			if slowStart != "" {
+				text += labelled("hint", slowStart)
+			}
 		case len(gap.Of(verdict.Gaps, gap.CommandFailed)) > 0:
 			text, next = text+labelled("hint", commandAdvice), run.Command
 		case strings.Contains(verdict.Reason, "no effect was found"):
 			text, next = text+labelled("hint", noEffectAdvice), run.Command
+		case slowStart != "":
+			text, next = text+labelled("hint", slowStart), run.Command
 		case !worlds.IsSimulated(run.World) && slices.ContainsFunc(run.inconclusiveReasons(verdict), gap.IsAboutLoad):
 			text, next = text+labelled("hint", loadAdvice), run.Command
 		case len(noBacklog) > 0 && noBacklog[0].Switch != "":

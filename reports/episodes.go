@@ -3,6 +3,7 @@ package reports
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"pestle/faults"
 	"pestle/history"
@@ -137,9 +138,78 @@ func (s *summary) episodes() string {
 			slowest = max(slowest, e.Recovery)
 		}
 	}
-	text := fmt.Sprintf("%d of %d met the messages that they were drawn for", tested, len(s.run.Episodes))
+	text := fmt.Sprintf("%d of %d ran as planned", tested, len(s.run.Episodes))
 	if slowest > 0 {
 		text += "; the slowest recovery took " + format.Span(slowest)
 	}
+	for _, miss := range describeMisses(s.run.Episodes) {
+		text += "; " + miss
+	}
 	return labelled("episodes", text)
+}
+
+// describeMisses returns a clause for each reason why episodes did not run as planned, such as
+// "episodes 3 and 7 met no held messages".
+func describeMisses(list []Episode) (clauses []string) {
+	var reasons []string
+	numbers := map[string][]int{}
+	for _, e := range list {
+		if e.Tested() {
+			continue
+		}
+		reason := e.describeMiss()
+		if numbers[reason] == nil {
+			reasons = append(reasons, reason)
+		}
+		numbers[reason] = append(numbers[reason], e.Number)
+	}
+	for _, reason := range reasons {
+		clauses = append(clauses, nameEpisodes(numbers[reason])+" "+reason)
+	}
+	return clauses
+}
+
+// describeMiss says why an episode was not tested, in words that fit one episode or several.
+func (e Episode) describeMiss() string {
+	switch {
+	case e.Began == faults.Never:
+		return "did not run"
+	case e.Ended == faults.Never:
+		return "did not finish"
+	case !e.Struck:
+		return "had a blow without effect"
+	case e.lacksImpairment():
+		return "had an impairment without effect"
+	case e.Queue == faults.Empty:
+		return "met a queue that was not empty"
+	case e.Queue == faults.Publishing:
+		return "met no messages being published"
+	}
+	return "met no " + string(e.Queue) + " messages"
+}
+
+// nameEpisodes returns a phrase such as "episodes 2, 4 and 7 to 30" for ascending numbers.
+func nameEpisodes(numbers []int) string {
+	const shortestRange = 3
+	if len(numbers) == 1 {
+		return fmt.Sprint("episode ", numbers[0])
+	}
+	var parts []string
+	for len(numbers) > 0 {
+		consecutive := 1
+		for consecutive < len(numbers) && numbers[consecutive] == numbers[0]+consecutive {
+			consecutive++
+		}
+		if consecutive < shortestRange {
+			parts, numbers = append(parts, fmt.Sprint(numbers[0])), numbers[1:]
+			continue
+		}
+		parts = append(parts, fmt.Sprint(numbers[0], " to ", numbers[consecutive-1]))
+		numbers = numbers[consecutive:]
+	}
+	last := len(parts) - 1
+	if last == 0 {
+		return "episodes " + parts[0]
+	}
+	return "episodes " + strings.Join(parts[:last], ", ") + " and " + parts[last]
 }

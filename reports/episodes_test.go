@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"strings"
 	"testing"
 
 	"pestle/faults"
@@ -46,5 +47,21 @@ func TestAnEpisodeCountsOnlyIfItsImpairmentTookEffect(t *testing.T) {
 		if got := Count(plan, []history.Event{effect, end}).Episodes()[0].Tested(); got != want {
 			t.Errorf("after an effect of fault %d, tested is %t", ref, got)
 		}
+	}
+}
+
+func TestTheSummaryNamesTheEpisodesThatMissedTheirPlan(t *testing.T) {
+	var s summary
+	for n := 1; n <= 9; n++ {
+		s.run.Episodes = append(s.run.Episodes, Episode{Number: n, Episode: scenarios.Episode{Queue: faults.Held}, Struck: true, Messages: 1})
+	}
+	list := s.run.Episodes
+	list[1].Messages, list[2].Struck, list[4].Messages = 0, false, 0
+	for i := 6; i < len(list); i++ {
+		list[i] = Episode{Number: i + 1, Began: faults.Never}
+	}
+	const want = "episodes 3 of 9 ran as planned; episodes 2 and 5 met no held messages; episode 3 had a blow without effect; episodes 7 to 9 did not run"
+	if got := strings.Join(strings.Fields(s.episodes()), " "); got != want {
+		t.Errorf("the summary says %q, want %q", got, want)
 	}
 }

@@ -14,11 +14,11 @@ import (
 // addFault adds timeline steps for the start and end of a fault. Unless the all flag is
 // set, it skips a fault that was not active while a message was in flight.
 func (t *storyBuilder) addFault(f *effectiveFault, all bool) {
-	if !all && !t.overlapsMessages(f) {
+	if !all && !t.overlapsMessages(f) || t.relevance.ignoresFault(f) {
 		return
 	}
 	t.steps = append(t.steps, f.beginning())
-	if f.to > f.from {
+	if f.to > f.from && !f.forGood {
 		t.steps = append(t.steps, newStep(f.to, StepFaultEnded, f.processes(), "the "+f.name()+" ends"))
 	}
 }
@@ -50,10 +50,11 @@ func (t *storyBuilder) laterThreats(effective []effectiveFault) (list []Step) {
 
 // overlapsMessages reports whether a fault was active between the first and last events of
 // the timeline's messages, or soon after. If the timeline has no messages, it reports
-// whether the fault was active shortly before the violation.
+// whether the fault was active shortly before the violation, or among the last faults before it.
 func (t *storyBuilder) overlapsMessages(f *effectiveFault) bool {
 	if len(t.ids) == 0 {
-		return f.from <= t.proven && (f.to == 0 || f.to >= t.proven-2*around)
+		since := cmp.Or(t.relevance.since, t.proven-2*around)
+		return f.from <= t.proven && (f.to == 0 || f.to >= since)
 	}
 	first, last := t.proven, int64(0)
 	for _, s := range t.steps {
@@ -73,6 +74,7 @@ type effectiveFault struct {
 	signal   string // the one with which a sweep has stopped the broker, if it is not SIGTERM
 	from, to int64  // to is 0 if the fault never ended
 	links    [][2]string
+	forGood  bool // it killed a consumer that never started again
 }
 
 // effectiveFaults returns the faults that took effect, in order.
@@ -104,11 +106,31 @@ func effectiveFaults(events []history.Event, calls map[int]string) (list []effec
 	return list
 }
 
+// markKillsForGood marks the kills of consumers whose last start in the history precedes the kill.
+func markKillsForGood(list []effectiveFault, events []history.Event) {
+	lastStart := map[string]int64{}
+	for i := range events {
+		if e := &events[i]; e.What == history.NoteStarted {
+			lastStart[e.Src] = e.T
+		}
+	}
+	for i := range list {
+		f := &list[i]
+		victim := f.links[0][0]
+		role, _ := faults.RoleOf(victim)
+		started, isRecorded := lastStart[victim]
+		f.forGood = faults.Kind(f.kind) == faults.Kill && role == faults.Consumer && isRecorded && started <= f.from
+	}
+}
+
 // beginning returns the step at which the fault took effect.
 func (f *effectiveFault) beginning() Step {
 	spec, _ := faults.Find(faults.Kind(f.kind))
 	if f.call != "" && (spec.Kind == faults.Admin || spec.Kind == faults.Command) { // the arguments say what it does
 		return newStep(f.from, StepFaultBegan, f.processes(), f.name())
+	}
+	if f.forGood {
+		spec.Does = "the process is killed with SIGKILL, and does not start again"
 	}
 	if f.signal != "" {
 		spec.Does = "the process is stopped with " + f.signal + ", and restarted after it has exited"

@@ -96,15 +96,16 @@ func nameProperties(label string, properties []checker.Property, status checker.
 	return label + Wrap(strings.Join(slugs, ", "), len(label)) + "\n"
 }
 
-// titledTimeline returns as many of a timeline's steps as the summary has room for.
-func (s *summary) titledTimeline(title string, story Story) string {
+// titledTimeline returns as many of a timeline's steps as the summary has room for. culprits are
+// the processes that the violation is about, if it names any.
+func (s *summary) titledTimeline(title string, story Story, culprits ...string) string {
 	room := shortTimeline
 	if s.has(cutAll) {
 		room = shortestTimeline
 	}
 	if s.has(cutTimeline) && len(story.Steps) > room {
 		title += fmt.Sprintf(" (%d of %d steps)", room, story.Left+len(story.Steps))
-		story = Story{Steps: keySteps(story.Steps, room)}
+		story = Story{Steps: keySteps(story.Steps, room, culprits...)}
 	}
 	return title + ":\n" + story.wrappedLines()
 }
@@ -123,8 +124,9 @@ func firstWords(text string, width int) string {
 }
 
 // keySteps returns the steps that explain the most, in their order. Among equals, it prefers those
-// that are closest to the first send, or else to the violation.
-func keySteps(steps []Step, room int) []Step {
+// that are closest to the first send, or else to the violation. If there are culprits, their steps
+// come before those of other processes.
+func keySteps(steps []Step, room int, culprits ...string) []Step {
 	start := slices.IndexFunc(steps, func(s Step) bool { return s.Code == StepSent })
 	if start < 0 {
 		start = len(steps) - 1
@@ -145,6 +147,10 @@ func keySteps(steps []Step, room int) []Step {
 	for _, i := range order {
 		code := steps[i].Code
 		ranks[i] = code.rank() + seen[code]
+		if isBystander(steps[i], culprits) {
+			ranks[i] = bystanderRank + code.rank()
+			continue
+		}
 		isRepeat := seen[code] == 1 && (code == StepSent || code == StepEffect) || isSecondNote(steps, i)
 		activeAtStart := code == StepFaultBegan && i < start && !endsAmong(steps[i], steps[i:start])
 		switch {
@@ -161,6 +167,15 @@ func keySteps(steps []Step, room int) []Step {
 		kept = append(kept, steps[i])
 	}
 	return kept
+}
+
+// bystanderRank puts the steps of other brokers behind the first steps of each kind of a culprit.
+const bystanderRank = 5
+
+// isBystander reports whether a step happened only in brokers that are not among the culprits.
+func isBystander(step Step, culprits []string) bool {
+	takesPart := func(process string) bool { return !isBroker(process) || slices.Contains(culprits, process) }
+	return len(culprits) > 0 && len(step.At) > 0 && !slices.ContainsFunc(step.At, takesPart)
 }
 
 // isSecondNote reports whether a step is a note that one earlier step has too, as when an input is handled again.

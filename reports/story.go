@@ -137,9 +137,16 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	t.ids = slices.DeleteFunc(t.ids, func(id string) bool { return worlds.IsSimulated(run.World) && isSideMessage(id) })
 	t.channel = v.Channel
 	t.ofApplication = aboutApplication(slug)
+	effective := effectiveFaults(events, run.Calls)
+	markKillsForGood(effective, events)
+	if len(effective) > few && !t.ofApplication {
+		t.relevance = newRelevance(slug, v, t.ids, events, effective)
+	}
+	if t.relevance.broker != "" {
+		t.culprits = []string{t.relevance.broker}
+	}
 	t.addClientSteps(events)
 	t.addInstanceExits(events)
-	effective := effectiveFaults(events, run.Calls)
 	shown := withoutLaterTrials(effective, events, v.Trial)
 	for i := range shown {
 		t.addFault(&shown[i], len(effective) <= few)
@@ -209,6 +216,7 @@ type storyBuilder struct {
 	holds    map[holder]holding
 	twice    bool // the timeline already shows a message being stored twice
 
+	relevance     relevance
 	ofApplication bool // the violation is that of an application under test
 
 	trial     string // the latest standard fault that has a step
@@ -247,6 +255,9 @@ func (t *storyBuilder) addClientSteps(events []history.Event) {
 			serving[e.Src] = e.Target
 			t.resolvePendingSends(e)
 		case history.NoteExited, history.NoteCrashed, history.NoteAbsent:
+			if e.T < t.relevance.since {
+				continue
+			}
 			why := ": " + e.Text
 			if same := variable.ReplaceAllString(why, ""); ended[e.Target] == same {
 				why = " again"
@@ -267,6 +278,9 @@ func (t *storyBuilder) addClientSteps(events []history.Event) {
 		}
 		isBookkeeping := e.What == history.NoteKept || e.Ev == history.Finish || e.What == history.NoteFinishConfirmed
 		if !slices.Contains(t.ids, e.ID) || e.What == history.NoteSentinel || t.addApplicationStep(e) || t.ofApplication && isBookkeeping {
+			continue
+		}
+		if t.relevance.ignoresAnswer(e) {
 			continue
 		}
 		name := t.name(e.ID)

@@ -351,10 +351,11 @@ func (s *summary) timeline() string {
 		return ""
 	}
 	var story Story
-	for _, e := range s.run.Timeline[:len(s.run.Timeline)-1] { // the last step repeats the violation
+	last := len(s.run.Timeline) - 1 // this step repeats the violation
+	for _, e := range s.run.Timeline[:last] {
 		story.Steps = append(story.Steps, Step{T: e.T, Text: e.Text, Code: e.Code, At: e.Processes})
 	}
-	return s.titledTimeline("Timeline of "+format.Printable(cmp.Or(v.ID, "the violation")), story)
+	return s.titledTimeline("Timeline of "+format.Printable(cmp.Or(v.ID, "the violation")), story, s.run.Timeline[last].Processes...)
 }
 
 // footer returns the warnings, the report's path, the commands and the conclusion.
