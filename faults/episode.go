@@ -39,7 +39,7 @@ func kindsOfEvidence() []Evidence {
 
 // Condition is a wait for evidence.
 type Condition struct {
-	For    Evidence `json:"for"`             // what the run waits for, such as waiting or struck
+	For    Evidence `json:"for"`             // the name of the condition that must hold, such as "acks" or "healed"
 	Count  int64    `json:"count,omitempty"` // number of messages or sends, if the evidence has one
 	Within int64    `json:"within"`          // the wait ends after this many ns even without the evidence
 }

@@ -44,7 +44,7 @@ type stepWriter struct {
 
 	drawnEpisode                    // The episode that is being written.
 	random       *random.Stream     // Its random numbers.
-	pending      []faults.Condition // What its next step awaits.
+	pending      []faults.Condition // The conditions that must hold before the episode's next step starts.
 }
 
 func when(evidence faults.Evidence, count, within int64) faults.Condition {

@@ -58,7 +58,7 @@ type Host struct {
 	places map[string]place // of the application's instances, by name
 
 	volumes      map[string]*inject.Volume // dedicated volumes, by broker name
-	losses       ondisk.Losses             // what the disks held when they lost power
+	losses       ondisk.Losses             // for each broker, whether it had written messages before a power loss
 	powerLossErr error                     // why power-loss faults are unavailable
 	diskFaultErr error                     // why disk faults are unavailable
 

@@ -105,8 +105,9 @@ func Record(source, testdata, name, base, scratch string, progress func(step str
 }
 
 // isChangeablePlan reports whether a fact is the hash of a plan that later releases may change.
-// What the built-in hunt scenarios draw may change, and hunt.yaml only names them. The same holds
-// for what faults: hazards draws. source is the tree of the release that is being recorded.
+// Two kinds of plan may change: that of hunt.yaml, which only names the built-in hunt scenarios, and
+// that of a scenario with "faults: hazards". A later release may draw other faults for both.
+// The argument source is the source tree of the release that is being recorded.
 func isChangeablePlan(key, source, release string) bool {
 	if strings.HasPrefix(key, "plan ") && path.Base(key) == "hunt.yaml" {
 		return true
