@@ -43,8 +43,7 @@ type KindHere struct {
 }
 
 // Diagnose tests the prerequisites of a run in Docker: the engine, the binary, the image, a
-// network, one sidecar container for network faults, and one disk.
-// It removes everything it created
+// network, one sidecar container for network faults, and one disk. It removes everything it created
 // before returning. An error means that runs in Docker are not possible here; the Diagnosis
 // then holds the results so far.
 func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {

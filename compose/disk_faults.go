@@ -115,7 +115,7 @@ func (d *diskSet) unblockDuring(ctx context.Context, p *pod, kill func() error) 
 	}
 }
 
-// unblock leaves the faults alone if the broker has been started again since a life.
+// unblock suspends the faults that block a killed broker, unless the broker has been started again since then.
 func (d *diskSet) unblock(ctx context.Context, p *pod, life int) {
 	p.waking.Lock()
 	defer p.waking.Unlock()
@@ -158,7 +158,8 @@ func (d *diskSet) killForPowerLoss(ctx context.Context, p *pod, f faults.Fault) 
 	if err == nil {
 		return nil
 	}
-	if hasLostPower := p.powerLoss.Swap(nil) == nil; hasLostPower && isGone(err) { // it has just exited by itself
+	pending := p.powerLoss.Swap(nil)
+	if pending == nil && isGone(err) { // the broker has just exited by itself, and afterExit has cut the power
 		return nil
 	}
 	return err
@@ -189,7 +190,8 @@ func (i diskFaultInjector) Heal(ctx context.Context, f faults.Fault) (inject.Eff
 	return i.onEachDisk(ctx, f, (*holder.Client).Heal)
 }
 
-// onEachDisk returns the effect on the first disk on which the fault has met messages, or else has had any.
+// onEachDisk calls the holder for each disk of the fault's target. It returns the first effect that has met
+// messages, or else the first effect of any kind.
 func (i diskFaultInjector) onEachDisk(ctx context.Context, f faults.Fault, call func(*holder.Client, context.Context, int, faults.Fault) (inject.Effect, error)) (first inject.Effect, err error) {
 	p, err := i.disks.group.pod(f.Target)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 	"pestle/scenarios"
 )
 
-// This file cuts the power of the volumes of a project's service, or of an installed broker.
+// This file gives disks to the volumes of a project's service or of an installed broker, and cuts their power.
 
 // attachDisks gives a disk to each volume that can fail or lose power.
 func (r *launcher) attachDisks(ctx context.Context, model *stack.Model) error {

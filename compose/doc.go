@@ -4,7 +4,7 @@
 // A full pod has two containers. The agent container owns the network namespace and its address, and
 // runs `pestle agent`, which injects network faults. The unprivileged process container joins that
 // namespace, so it can be killed and restarted while the address and the network faults persist.
-// Pestle's own programs get less if their faults allow it; see package placement.
+// Pestle's own programs share containers if their faults allow it; see package placement.
 //
 // A podGroup controls the pods of a run. Three hosts build on it:
 //

@@ -69,8 +69,8 @@ func (h *Host) connect(ctx context.Context) error {
 	return err
 }
 
-// Pid implements driver.Host. It returns 0 if the engine runs on another machine, or the process under
-// a supervisor.
+// Pid implements driver.Host. It returns 0 if the engine runs on another machine, or if the process runs
+// under a supervisor.
 func (h *Host) Pid(ctx context.Context, process string) int {
 	p, err := h.pod(process)
 	if err != nil || p.process.supervision != nil || p.process.isDown() {

@@ -151,15 +151,16 @@ func (e *Engine) Clear(ctx context.Context, wanted func(Run) bool) ([]Run, error
 		if round == rounds {
 			return cleared, errRemaining(runs)
 		}
-		// The containers of other runs may use the image of a campaign, which has no container itself.
-		slices.SortStableFunc(runs, func(a, b Run) int { return cmp.Compare(min(len(b.Containers), 1), min(len(a.Containers), 1)) })
+		// A campaign has an image but no container. It comes last, because the containers of its runs use that image.
+		slices.SortStableFunc(runs, func(a, b Run) int { return cmp.Compare(len(b.Containers), len(a.Containers)) })
 		for _, r := range runs {
 			if err := e.Remove(ctx, r); err != nil {
 				return cleared, err
 			}
 			cleared = addTo(cleared, r)
 		}
-		if round == 0 && !slices.ContainsFunc(runs, isOfAnotherProcess) { // this process has waited for its requests
+		// Only another process can have left requests in the engine that still create objects.
+		if round == 0 && !slices.ContainsFunc(runs, isOfAnotherProcess) {
 			continue
 		}
 		select {

@@ -86,7 +86,7 @@ func (g *podGroup) Start(process string) error {
 	return nil
 }
 
-// startPod is process.start, and also tells the pod's disks of the start and of the exit.
+// startPod starts a pod's process, and tells the pod's disks of the start and of the exit.
 func (g *podGroup) startPod(p *pod, first func(context.Context) error, exit func(driver.Exit)) <-chan struct{} {
 	prepare := func(ctx context.Context) error {
 		if err := first(ctx); err != nil {

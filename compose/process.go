@@ -28,8 +28,8 @@ const (
 	commandWithin = time.Second // timeout for writing a command to a client's standard input
 )
 
-// process is one process of the run. Its container is created once and reused each time the process
-// restarts, or else keeps running with a supervisor.
+// process is one process of the run. It is the first process of a container that is reused at each restart,
+// or it runs under a supervisor in a container that keeps running.
 type process struct {
 	engine *Engine
 	name   string // process name, as in the plan

@@ -129,7 +129,8 @@ func (g *podGroup) makePods(ctx context.Context) error {
 	})
 }
 
-// placeOf is placement.Of, except where Pestle's broker can get faults that are not in the plan.
+// placeOf returns where a process runs. If the harness runs outside a container, Pestle's broker can get faults
+// that are not in the plan, so each process gets a full pod.
 func (g *podGroup) placeOf(p scenarios.Process) placement.Place {
 	if g.hasOwnDisks() && !g.objects.contained {
 		return placement.Alone

@@ -190,7 +190,8 @@ func getsDiskFaults(plan scenarios.Plan, p scenarios.Process) bool {
 // disksOf gives a disk to each volume that only this process keeps mounted, if it can fail or lose power.
 func (m *Model) disksOf(s *Service, process scenarios.Process) map[string]int {
 	disks := map[string]int{}
-	if needsDisks := LosesPower(m.plan, process) || getsDiskFaults(m.plan, process); !needsDisks || s.Name == m.sender() {
+	needsDisks := LosesPower(m.plan, process) || getsDiskFaults(m.plan, process)
+	if !needsDisks || s.Name == m.sender() {
 		return disks
 	}
 	shared := map[string]bool{"": true}
