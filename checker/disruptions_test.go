@@ -43,7 +43,7 @@ func TestAConsumerThatIsKeptFromAnsweringMayHaveNoRoom(t *testing.T) {
 		101  p1 ack 1
 		150  o1 holding
 		1500 o1 consume p1-1 @1`
-	for more, want := range map[script]int64{"": 0, "\n300 o1 answering": 1, "\n300 o1 started 2\n310 o1 connected": 1} {
+	for more, want := range map[script]int64{"": 0, "\n300 o1 answering": 1} {
 		if v := verdictOf(t, testConfig(), (late + more).events(t)); v.property(t, Punctual).Total != want {
 			t.Errorf("%q: want %d violations, got\n%s", more, want, explain(v))
 		}

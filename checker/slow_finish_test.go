@@ -95,11 +95,10 @@ func TestAViolationGivesNoTimeThatASummaryLacks(t *testing.T) {
 		100 p1 attempt 1
 		102 p1 ack 1
 		500 o1 consume p1-1 @1
-		510 o1 finish p1-1 @1
-		4500 o1 consume p1-1 @1 attempts=2`
+		510 o1 finish p1-1 @1`
 	for want, edits := range map[string][]string{
-		"its previous delivery at 0.500000 s": nil,
-		"its previous delivery":               {"+ 4000 p1 attempt 2"}, // any event after the finish has settled
+		"its previous delivery at 0.500000 s": {"+ 600 o1 consume p1-1 @1 attempts=2"},
+		"its previous delivery":               {"+ 4500 o1 consume p1-1 @1 attempts=2"}, // after the finish has settled
 	} {
 		cfg := testConfig()
 		cfg.Streams = cfg.Streams[:1]

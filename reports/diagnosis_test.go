@@ -173,7 +173,7 @@ func TestThePagesCommandsWorkInAnotherCheckout(t *testing.T) {
 
 func TestARunWithoutAWarmUpIsNotAdvisedMoreFaults(t *testing.T) {
 	verdict := checker.Verdict{Status: checker.Inconclusive, Reason: "the warm-up never ended"}
-	if text := Conclusion("run", Run{World: "process"}, verdict, SummaryOptions{}); !strings.Contains(text, "too slow") {
+	if text := Conclusion("run", Run{World: "process"}, verdict, SummaryOptions{}); !strings.Contains(text, "If the machine was busy") {
 		t.Errorf("the conclusion is:\n%s", text)
 	}
 }

@@ -93,12 +93,13 @@ func TestTheTimelineOfALossLeavesOutEarlierExitsAndOtherChannels(t *testing.T) {
 	const id = "producer-1-7"
 	h := newEventful()
 	h.add(200, history.Event{Src: "producer-1", Ev: history.Attempt, ID: id})
+	h.add(200, history.Event{Src: "producer-1", Ev: history.Ack, ID: id})
 	h.add(201, history.Event{Src: "consumer-b-1", Ev: history.Consume, Channel: "b", ID: id})
 	h.fault(202, 203, "pause", "consumer-b-1")
 	h.fault(204, 205, "pause", "consumer-a-1")
 	h.fault(300, 305, "latency", "broker-1")
 	h.add(301, history.Event{Src: "consumer-b-1", Ev: history.Finish, Channel: "b", ID: id})
-	want := []string{"producer-1 sends the message", "consumer-b-1 receives the message", "pause of consumer-a-1", "the pause of consumer-a-1 ends"}
+	want := []string{"producer-1 sends the message", "producer-1 receives the ack for the message from the target", "consumer-b-1 receives the message", "pause of consumer-a-1", "the pause of consumer-a-1 ends"}
 	lost := checker.Violation{ID: id, Channel: "a", T: 900 * tenth}
 	if diff := cmp.Diff(want, h.steps(Run{}, checker.NoDataLoss, lost, maxSteps)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

@@ -39,6 +39,9 @@ func (r Run) slowStartAdvice(verdict checker.Verdict) string {
 // lacksEvidenceAfterSlowStart reports whether a required property is inconclusive, and a slow start
 // has excused at least as many of its obligations as were checked.
 func lacksEvidenceAfterSlowStart(p checker.Property) bool {
+	if p.Obligations == nil {
+		return false
+	}
 	excused := p.Obligations.Excused[slowStartExcuse]
 	return p.Required && p.Status == checker.Inconclusive && excused > 0 && excused >= p.Obligations.Checked
 }

@@ -16,7 +16,7 @@ func TestTheHintAfterASlowStartNamesTheKeyToRaise(t *testing.T) {
 		{"most obligations were excused", "window-ended", "Try other seeds"},
 	} {
 		p := checker.Property{Slug: checker.ProducerProgress, Required: true, Status: checker.Inconclusive}
-		p.Obligations.Checked, p.Obligations.Excused = 3, map[string]int64{c.excuse: 4}
+		p.Obligations = &checker.Obligations{Checked: 3, Excused: map[string]int64{c.excuse: 4}}
 		verdict := checker.Verdict{Status: checker.Inconclusive, Reason: c.reason, Properties: []checker.Property{p}}
 		text := Conclusion("run", Run{World: scenarios.WorldProcess}, verdict, SummaryOptions{})
 		if !strings.Contains(strings.Join(strings.Fields(text), " "), c.want) {
