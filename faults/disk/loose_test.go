@@ -36,6 +36,32 @@ func TestPowerLossKeepsASyncedExtension(t *testing.T) {
 	}
 }
 
+// A broker cuts a half-written record off its log after a crash, and the machine then loses power.
+func TestATruncationLeavesNoZerosInPlaceOfUnsyncedData(t *testing.T) {
+	path, loose := filepath.Join(t.TempDir(), "log"), NewLoose()
+	created, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, backing, err := loose.Open(created)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, first := file.WriteAt([]byte("synced;"), 0)
+	flushed := file.Sync()
+	_, second := file.WriteAt([]byte("unsynced;ha"), 7)
+	truncated := backing.Truncate(16)
+	loose.Resized(file.Number(), 16)
+	_, lost := loose.LoseWrites(faults.ModelUntorn, 1)
+	left, err := os.ReadFile(path)
+	if err := errors.Join(first, flushed, second, truncated, lost, err); err != nil {
+		t.Fatal(err)
+	}
+	if string(left) != "synced;" {
+		t.Errorf("the file holds %q", left)
+	}
+}
+
 // looseWithFiles returns a Loose that has had some files opened and closed, and their directory.
 func looseWithFiles(tb testing.TB, count int) (l *Loose, dir string) {
 	l = NewLoose()

@@ -252,13 +252,21 @@ func (m *medium) addPending(o operation) {
 	}
 }
 
-// truncate sets a file's size. The change is immediately durable.
+// truncate sets a file's size. The change is immediately durable. A file that is shortened
+// can still lose its unsynced end, which would otherwise turn into zeros in every model.
 func (m *medium) truncate(c *cut) {
 	f := m.Files[c.File]
 	if f == nil {
 		return
 	}
-	f.Size, f.DurableSize = c.Size, c.Size
+	grows := c.Size > f.Size
+	resized := func(earlier int64) int64 {
+		if grows {
+			return c.Size
+		}
+		return min(earlier, c.Size)
+	}
+	f.Size, f.DurableSize = c.Size, resized(f.DurableSize)
 	end := roundUp(c.Size) / sectorSize
 	maps.DeleteFunc(f.Base, func(s int64, _ []byte) bool { return s >= end })
 	maps.DeleteFunc(f.Damage, func(s int64, _ *damage) bool { return s >= end })
@@ -266,7 +274,7 @@ func (m *medium) truncate(c *cut) {
 	for i := range m.Pending {
 		if o := &m.Pending[i]; !o.isEntry() && o.File == c.File {
 			o.After = o.After[:min(int64(len(o.After)), (end-o.First)*sectorSize)]
-			o.Size = c.Size // an earlier write must not undo the new size when it becomes durable
+			o.Size = resized(o.Size) // an earlier write must not undo the new size when it becomes durable
 		}
 	}
 }
