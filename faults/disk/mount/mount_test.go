@@ -73,6 +73,23 @@ func storeInMapping(t *testing.T, mapped []byte, text string) {
 	must(t, errors.Join(err, f.Close()))
 }
 
+// A container engine gives a new volume the owner and the mode of the image's directory.
+func TestTheRootDirectoryTakesAnOwnerAndAMode(t *testing.T) {
+	m, _, dir := over(t)
+	must(t, os.Chmod(dir, 0o750))
+	must(t, os.Chown(dir, 999, 998))
+	for _, path := range []string{dir, m.Real()} {
+		var got unix.Stat_t
+		must(t, unix.Stat(path, &got))
+		if got.Uid != 999 || got.Gid != 998 {
+			t.Errorf("%s belongs to %d:%d, want 999:998", path, got.Uid, got.Gid)
+		}
+		if mode := got.Mode & 0o777; mode != 0o750 {
+			t.Errorf("%s has the mode %o, want 750", path, mode)
+		}
+	}
+}
+
 // Without faults, file operations work normally and reach the real files.
 func TestFileOperationsWorkWithoutFaults(t *testing.T) {
 	_, _, dir := over(t)

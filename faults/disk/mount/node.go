@@ -109,6 +109,9 @@ func (n *node) Statfs(ctx context.Context, out *fuse.StatfsOut) syscall.Errno {
 
 // Setattr sets a file's attributes and reports any change of size to the disk.
 func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
+	if n.IsRoot() { // its real path is a link in /proc, which would get the new owner and times itself
+		f = fs.NewLoopbackFileFromOS(n.m.below)
+	}
 	size, resizes := in.GetSize()
 	if !resizes {
 		return n.LoopbackNode.Setattr(ctx, f, in, out)
