@@ -83,7 +83,7 @@ func (g *podGroup) MeterDisk(ctx context.Context, process string) (ran, waited t
 	if p == nil || !g.disks.hasFaults(p) {
 		return 0, 0
 	}
-	// The broker's exit reports a holder that has failed.
+	// watchHolder reports a holder that has failed.
 	_ = g.disks.apply(ctx, "measure", p, func(c *holder.Client, ctx context.Context, number int) error {
 		t, err := c.Meter(ctx, number)
 		ran += t.Ran
@@ -120,7 +120,7 @@ func (d *diskSet) unblock(ctx context.Context, p *pod, life int) {
 	p.waking.Lock()
 	defer p.waking.Unlock()
 	if p.process.life() == life {
-		_ = d.apply(ctx, "unblock", p, (*holder.Client).Unblock) // the broker's exit reports a holder that has failed
+		_ = d.apply(ctx, "unblock", p, (*holder.Client).Unblock) // watchHolder reports a holder that has failed
 	}
 }
 

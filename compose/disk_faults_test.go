@@ -2,8 +2,12 @@ package compose
 
 import (
 	"errors"
+	"fmt"
+	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/docker/docker/client"
 
 	"pestle/faults"
 	"pestle/internal/ondisk"
@@ -88,5 +92,27 @@ func TestAnOptionalDiskFaultIsMissedWithoutFUSE(t *testing.T) {
 	}
 	if _, err := g.injectorOf(optional.Kind).Inject(t.Context(), optional, 1); !errors.Is(err, driver.ErrNoEffect) {
 		t.Errorf("injecting it gives %v, want driver.ErrNoEffect", err)
+	}
+}
+
+func TestARunFailsIfItsHolderExits(t *testing.T) {
+	api, err := client.NewClientWithOpts(client.WithHTTPClient(&http.Client{Transport: handlerTransport{func(w http.ResponseWriter, r *http.Request) {
+		if !strings.HasSuffix(r.URL.Path, disksName+"/wait") {
+			http.NotFound(w, r)
+			return
+		}
+		fmt.Fprint(w, `{"StatusCode": 137}`)
+	}}}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	g := groupWithDisk(permittedPlan(fullDisk), "")
+	g.engine = &Engine{api: api}
+	g.disks.watchHolder()
+	if len(g.exits) != 1 {
+		t.Fatalf("%d exits are reported, want 1", len(g.exits))
+	}
+	if got := fmt.Sprint((<-g.exits).Err); !strings.Contains(got, "exited unexpectedly (signal: killed)") {
+		t.Errorf("the error is %q", got)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"pestle/internal/gap"
 	"pestle/internal/ondisk"
 	"pestle/internal/runclock"
+	"pestle/run/driver"
 	"pestle/run/inject"
 	"pestle/scenarios"
 )
@@ -83,6 +84,24 @@ func (d *diskSet) dial(ctx context.Context) (_ *holder.Client, err error) {
 		d.holder, err = d.group.objects.dialHolder(ctx)
 	}
 	return d.holder, err
+}
+
+// watchHolder fails the run if the container that holds the disks exits. A broker may outlive its disk, and
+// would then be blamed for errors that no fault explains.
+func (d *diskSet) watchHolder() {
+	g := d.group
+	at := slices.IndexFunc(g.pods, func(p *pod) bool { return len(p.disks) > 0 })
+	if at < 0 {
+		return
+	}
+	name := g.objects.name(disksName)
+	ended, failed := g.engine.api.ContainerWait(g.ctx, name, container.WaitConditionNotRunning)
+	select {
+	case end := <-ended:
+		how := exitOf(int(end.StatusCode), false).How
+		g.report(driver.Exit{Process: g.pods[at].Name, Err: fmt.Errorf("the container %s, which holds its disk, exited unexpectedly (%s)", name, how)})
+	case <-failed: // the run has ended, or the waits for its processes report the engine's failure
+	}
 }
 
 // apply calls the holder for each disk of a pod. The verb is for an error.

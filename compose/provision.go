@@ -60,6 +60,7 @@ func (g *podGroup) prepareWith(ctx context.Context, l driver.Layout, makePods fu
 			g.background.Go(func() { g.watchAgent(p) })
 		}
 	}
+	g.background.Go(g.disks.watchHolder)
 	named := map[faults.Kind]bool{}
 	for _, f := range l.Plan.Faults {
 		if by := g.injectorOf(f.Kind); by != nil && !named[f.Kind] && by.unavailable(f) != "" {
