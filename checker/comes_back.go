@@ -208,9 +208,18 @@ func (p *comesBack) deadline(broker int) (d deadline, by excuseCause, suspended 
 	since, all, ofPeers := p.brokers[broker].since, &p.run.onBrokers.any, (of &^ clockJump).when(!p.run.cfg.Available)
 	damaged := p.run.onBrokers.since(broker, since, damagedBroker) | p.diskFaultsMet(broker)&diskError
 	from := max(since, p.run.onBrokers.lastEnd(broker, of), all.lastEnd(ofPeers))
-	d = deadline{from: from, allowed: p.run.cfg.Recovery, slack: restartAllowance(p.run.boot), on: p.run.onBrokers.of(broker)}
+	d = deadline{from: from, allowed: p.run.cfg.Recovery, slack: restartAllowance(p.run.boot), on: p.neededForStart(broker)}
 	by = p.run.onBrokers.since(broker, since+1, of) | all.since(since+1, ofPeers) | damaged
 	return d, by, p.run.onBrokers.active(broker, of)|all.active(ofPeers)|damaged != 0
+}
+
+// neededForStart returns the brokers whose wait for a CPU delays a restart. A replica is not ready until
+// its peers have taken it back.
+func (p *comesBack) neededForStart(broker int) *scope {
+	if cluster := p.run.cfg.Hazards; cluster.Nodes > 1 && !cluster.Independent {
+		return &p.run.onBrokers.any
+	}
+	return p.run.onBrokers.of(broker)
 }
 
 // noteOverdue remembers the deadlines that have passed. Call it before a new disruption is
@@ -291,7 +300,7 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 	// A broker that runs but does not catch up, join or respond may be waiting for any other.
 	d := p.run.timeout(max(p.run.origin, e.T-shortestWait), &p.run.onBrokers.any)
 	if b.since > 0 {
-		d = p.run.timeout(b.since, p.run.onBrokers.of(broker))
+		d = p.run.timeout(b.since, p.neededForStart(broker))
 		if p.run.cfg.Recovery > 0 {
 			d.allowed = min(d.allowed, p.run.cfg.Recovery+restartAllowance(p.run.boot))
 		}

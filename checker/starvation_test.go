@@ -67,6 +67,32 @@ func TestStarvationExtendsADeadlineByItsLength(t *testing.T) {
 	}
 }
 
+// The recovery bound is 1 s, broker-1 is restarted at 1 s, and its peer waits for a CPU for 3 s.
+func TestAStarvedPeerExtendsTheDeadlineOfAReplica(t *testing.T) {
+	const restart script = `
+		0    h phase boot
+		1    h ready broker-1
+		100  h fault kill broker-1 effective 1
+		1000 h fault kill broker-1 ended 1
+		4500 h starved broker-2 defer=3000`
+	for name, c := range map[string]struct {
+		end         string
+		independent bool
+		want        Status
+	}{
+		"ready within the extension":   {"+ 4900 h ready broker-1", false, Pass},
+		"ready after the extension":    {"+ 5100 h ready broker-1", false, Fail},
+		"the harness gives up on it":   {"+ 121000 h absent broker-1", false, Fail},
+		"the brokers do not replicate": {"+ 4900 h ready broker-1", true, Fail},
+	} {
+		cfg := testConfig()
+		cfg.Hazards = HazardScope{Nodes: 3, Independent: c.independent}
+		if p := verdictOf(t, cfg, restart.edit(t, c.end).events(t)).property(t, ComesBack); p.Status != c.want {
+			t.Errorf("%s: got %s, want %s", name, p.Status, c.want)
+		}
+	}
+}
+
 // The first start takes 20 s, so a restart may take 41 s. The harness gives up after 120 s.
 func TestAnAbsentBrokerGetsTheAllowanceOfASlowStart(t *testing.T) {
 	const restart script = `
