@@ -231,14 +231,15 @@ func (c *Checker) recordResponse(e *history.Event) error {
 func (c *Checker) finish(m *message, d *delivery, s *stream, by *consumer, e *history.Event) {
 	c.finality.finished(s, by, by.connectionTo(c.run.brokers.of(e.Target)), e)
 	// A finish sent to another broker applies to that broker's delivery.
-	if d.by == by && d.finished == 0 && maybeSameBroker(c.run.brokers.of(e.Target), d.broker) {
+	toLatestBroker := maybeSameBroker(c.run.brokers.of(e.Target), d.broker)
+	if d.by == by && d.finished == 0 && toLatestBroker {
 		d.finished = e.T
 		c.drain.worked(s, d.deliveredAt, e.T)
 		c.consuming.worked(s, d.deliveredAt, e.T)
 		s.settling = append(s.settling, settling{m.messageID, d.position, e.T})
 	}
-	if c.cfg.Exact && d.by != by && d.attempts > 0 && !d.late {
-		// In simulation, a FIN counts only if it comes from the message's latest recipient.
+	if c.cfg.Exact && d.by != by && d.attempts > 0 && !d.late && toLatestBroker {
+		// In simulation, a FIN to that broker counts only if it comes from the message's latest recipient.
 		// That may be this consumer, if a redelivery to it is still unread.
 		d.staleFinishBy = by
 		return
