@@ -59,6 +59,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 		p.Target.Knobs = &Knobs{}
 		fill(s.file, "knobs", 0, p.Target.Knobs, draw("knobs"))
 	}
+	s.shortenJournalFiles(&p)
 	s.withFeatures(features(), seed, &p)
 	s.phases = p.Phases
 	p.Groups = s.drawGroups(seed)

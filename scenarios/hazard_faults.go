@@ -69,6 +69,16 @@ func (s Scenario) testSecondLeases(p *Plan) {
 	}
 }
 
+// shortenJournalFiles makes a single node of Pestle's broker begin new journal files during the episodes.
+// Only then does it record what is committed, so a restart would otherwise skip half of its recovery.
+func (s Scenario) shortenJournalFiles(p *Plan) {
+	const fileSize, usualCache = 256 << 10, 16 << 20
+	isOwnNode := Own(s.Target) && !clustered(s.Target) && !s.Target.Existing()
+	if s.hasHazardFaults() && isOwnNode && p.Target.Knobs == nil {
+		p.Target.Knobs = &Knobs{FileSize: fileSize, Cache: usualCache}
+	}
+}
+
 // checkHazardFaults returns an error if a scenario cannot have "faults: hazards".
 func (s Scenario) checkHazardFaults() error {
 	if why := s.whyNoEpisodes(); why != "" {

@@ -94,6 +94,23 @@ func TestEverySystemAndSizeHasHazardFaults(t *testing.T) {
 	}
 }
 
+func TestOnlyASingleNodeOfPestlesBrokerGetsSmallJournalFiles(t *testing.T) {
+	for text, want := range map[string]int64{
+		"":                                   256 << 10,
+		"target: {knobs: {file_size: 1MiB}}": 1 << 20,
+		"target: {nodes: 3}":                 0,
+		"target: {kind: redis}":              0,
+	} {
+		var got int64
+		if knobs := hazardPlan(t, text, WorldProcess, true).Target.Knobs; knobs != nil {
+			got = knobs.FileSize
+		}
+		if got != want {
+			t.Errorf("%q: the files have %d bytes, want %d", text, got, want)
+		}
+	}
+}
+
 func TestALackOfRootBlocksTheGate(t *testing.T) {
 	plan := hazardPlan(t, "", WorldProcess, false)
 	if len(plan.Omissions) != 1 || !plan.Omissions[0].Gap().Replaced {
