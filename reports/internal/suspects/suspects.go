@@ -1,0 +1,187 @@
+// Package suspects tells which faults of a run may have caused a violation.
+//
+// It reads the whole merged history, because the deliveries of other messages show when a channel had
+// passed a lost one. Other packages use it as reports.SuspectWatch.
+package suspects
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"pestle/checker"
+	"pestle/faults"
+	"pestle/history"
+)
+
+// Suspect is an episode, or a fault outside the episodes, that may have caused a violation.
+type Suspect struct {
+	Episode int         `json:"episode,omitempty"` // number of the episode in the plan; 0 outside episodes
+	Fault   int         `json:"fault"`             // number of the fault in the plan; for an episode, that of its blow
+	Kind    faults.Kind `json:"kind"`              // kind of that fault
+}
+
+// Watch collects the evidence from a history. The zero value is ready to use. Its memory grows with
+// the number of messages, and its work for one event does not.
+type Watch struct {
+	faults   faultList
+	ready    map[string][]int64 // the times at which each broker became ready
+	messages messages
+}
+
+// Observe processes the next event of the merged history.
+func (w *Watch) Observe(e *history.Event) {
+	switch {
+	case e.Ev == history.Fault:
+		w.faults = w.faults.with(e)
+	case e.What == history.NoteReady:
+		if w.ready == nil {
+			w.ready = map[string][]int64{}
+		}
+		w.ready[strings.Clone(e.Target)] = append(w.ready[e.Target], e.T)
+	case e.ID != "":
+		w.messages.observe(e)
+	}
+}
+
+// Of returns the suspects of a violation of a property, the most likely first. It returns one if the
+// history leaves only one. A fault that began after the violation, or had no effect, is never a suspect.
+func (w *Watch) Of(property string, v checker.Violation, planned []faults.Fault) (list []Suspect) {
+	earlier := w.faults.beganBy(v.T)
+	for _, f := range w.blamed(property, v, earlier) {
+		s := Suspect{Episode: episodeOf(f.ref, planned), Fault: f.ref, Kind: f.spec.Kind}
+		if blow := earlier.blowOf(s.Episode, planned); blow != nil {
+			s.Fault, s.Kind = blow.ref, blow.spec.Kind
+		}
+		isListed := s.Episode != 0 && slices.ContainsFunc(list, func(o Suspect) bool { return o.Episode == s.Episode })
+		if !isListed {
+			list = append(list, s)
+		}
+	}
+	return list
+}
+
+// blamed returns those of the earlier faults that may have caused a violation, the most likely first.
+func (w *Watch) blamed(property string, v checker.Violation, earlier faultList) faultList {
+	m := w.messages.byID[v.ID]
+	switch property {
+	case checker.ComesBack:
+		broker, _, _ := strings.Cut(v.Detail, " ")
+		return w.ofAbsence(broker, v.T, earlier)
+	case checker.NoDataLoss, checker.NoDataCorruption, checker.LastValue:
+		if m == nil {
+			return firstOf(earlier.where(fault.destroys).latestFirst(), earlier.justBefore())
+		}
+		return w.ofLoss(m, v, earlier)
+	case checker.EachTopic, checker.PositionConsistency, checker.MessageOrdering:
+		if oldest := w.messages.oldestIn(v.ID + " " + v.Detail); oldest != nil {
+			return ofPeriod(oldest, oldest.storedBy(), v.T, earlier)
+		}
+	case checker.AckFinality, checker.ConfirmedFinish, checker.DeliveryGuarantee:
+		if m != nil {
+			return firstOf(earlier.activeSince(m.sentAt).where(fault.destroys).justBefore(), earlier.justBefore())
+		}
+	case checker.Drain:
+		if stranded := w.messages.oldestUnfinished(v.Channel, v.T); stranded != nil {
+			return ofStranding(stranded, v.Channel, earlier)
+		}
+	}
+	return earlier.justBefore()
+}
+
+// ofAbsence returns the faults that ended a broker since it was last ready, and then those that can
+// have left a trace in its files meanwhile.
+func (w *Watch) ofAbsence(broker string, proven int64, earlier faultList) faultList {
+	var readyAt int64
+	for _, t := range w.ready[broker] {
+		if t <= proven {
+			readyAt = t
+		}
+	}
+	own := earlier.where(func(f fault) bool { return f.hits(broker) })
+	since := own.activeSince(readyAt)
+	ended := since.where(func(f fault) bool { return f.spec.Ends && f.from >= readyAt })
+	others := since.where(func(f fault) bool {
+		outlastsEnd := len(ended) == 0 || f.isActiveSince(ended[len(ended)-1].to)
+		return !f.spec.Ends && (f.destroys() || f.failsWrites() || outlastsEnd)
+	})
+	return firstOf(slices.Concat(ended, others.latestFirst()), own.justBefore(), earlier.justBefore())
+}
+
+// ofLoss returns the faults between the last sign that a message was stored, and the first sign that
+// its channel had passed it.
+func (w *Watch) ofLoss(m *message, v checker.Violation, earlier faultList) faultList {
+	from, to := m.storedBy(), v.T
+	if v.Code == checker.CauseMissingOnReplica { // the deliveries came from other replicas
+		return ofPeriod(m, from, to, earlier)
+	}
+	if d := m.lastDelivery(v.Channel, v.T); d != nil {
+		from = max(from, d.at-inTransit)
+	}
+	if passedAt, passed := w.messages.passed(m, v.Channel); passed {
+		to = min(to, passedAt)
+	}
+	return ofPeriod(m, from, to, earlier)
+}
+
+// inTransit is how long a delivery may have been on its way, in ns.
+const inTransit = 1_000_000_000
+
+// ofPeriod returns the faults that can have destroyed a message in a period, the earliest first. Without
+// any, an earlier fault may have left the brokers broken.
+func ofPeriod(m *message, from, to int64, earlier faultList) faultList {
+	began := earlier.beganBy(to)
+	active := began.activeSince(from)
+	destroying := active.where(fault.destroys)
+	weakening := began.beganBy(m.storedBy()).activeSince(m.storedBy()).where(fault.weakensAcks)
+	if len(destroying) > 0 {
+		return slices.Concat(destroying[:1], weakening, destroying[1:])
+	}
+	return firstOf(weakening, active.where(fault.hitsBroker), began.justBefore())
+}
+
+// ofStranding returns the fault after which a channel no longer delivered a message. A message that
+// its consumer has ignored on purpose needs no fault.
+func ofStranding(m *message, channel string, earlier faultList) faultList {
+	d := m.on(channel)
+	if d == nil {
+		return earlier.beganBy(m.storedBy()).justBefore()
+	}
+	if d.ignored {
+		return nil
+	}
+	later := earlier.activeSince(d.at).where(func(f fault) bool { return f.destroys() || f.spec.Ends && f.hits(d.consumer) })
+	return later[:min(len(later), 1)]
+}
+
+// firstOf returns the first list that is not empty.
+func firstOf(lists ...faultList) faultList {
+	for _, list := range lists {
+		if len(list) > 0 {
+			return list
+		}
+	}
+	return nil
+}
+
+func episodeOf(ref int, planned []faults.Fault) int {
+	i := slices.IndexFunc(planned, func(f faults.Fault) bool { return f.Ref == ref })
+	if i < 0 {
+		return 0
+	}
+	return planned[i].Episode
+}
+
+// blowOf returns the first fault of an episode that ended or paused a broker, or nil.
+func (list faultList) blowOf(episode int, planned []faults.Fault) *fault {
+	for i, f := range list {
+		if episode != 0 && f.spec.Class == faults.OfProcess && f.hitsBroker() && episodeOf(f.ref, planned) == episode {
+			return &list[i]
+		}
+	}
+	return nil
+}
+
+// storedBy returns when the message was known to be stored. An ack of a duplicate stores nothing, so
+// that may be its first send.
+func (m *message) storedBy() int64 { return cmp.Or(m.storedAt, m.sentAt) }
