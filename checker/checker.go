@@ -50,7 +50,8 @@ type Checker struct {
 	early earlyConsumes
 
 	acksBeforeChaos int64
-	chaos           bool // Whether the chaos phase, in which faults are injected, has started.
+	chaos           bool  // Whether the chaos phase, in which faults are injected, has started.
+	owedSince       int64 // Time since which the brokers have neither served nor been under a fault.
 
 	corruption  noDataCorruption
 	phantoms    noPhantomMessages
@@ -166,6 +167,7 @@ func (c *Checker) inOrder(e *history.Event) error {
 
 func (c *Checker) checkEvent(e *history.Event) error {
 	c.run.detectMachineStall(e)
+	c.watchService(e)
 	c.recoveries.limitStarts()
 	c.calls.expireLateCalls()
 	c.run.judgeDue()

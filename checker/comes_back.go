@@ -237,7 +237,7 @@ func (p *comesBack) noteOverdue() {
 }
 
 // Overdue reports whether the events so far prove that a restarted broker has missed its
-// deadline to be ready, and is still not ready. A harness can then stop waiting for it.
+// deadline to be ready, and is still not ready. A harness can then limit its wait for it.
 func (c *Checker) Overdue(broker string) bool {
 	c.recoveries.noteOverdue()
 	return slices.ContainsFunc(c.recoveries.brokers, func(b brokerRecovery) bool { return b.name == broker && b.overdue != nil })

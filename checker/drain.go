@@ -57,6 +57,7 @@ type drain struct {
 	parked  int64 // Number of messages that a work queue keeps after their last allowed delivery.
 
 	slowStatus bool // The target's statistics came too late to prove a backlog.
+	cutShort   bool // The harness ended the drain before its bound; see BacklogNotAwaited.
 }
 
 func (p *drain) begin(now int64) {
@@ -142,6 +143,9 @@ func (p *drain) end(now int64) {
 			p.drained++
 			continue
 		}
+		if p.cutShort {
+			continue
+		}
 		if p.excuse(busyConsumers.when(p.busy(s))) {
 			p.slow = s
 			continue
@@ -161,7 +165,7 @@ func (p *drain) end(now int64) {
 
 func (p *drain) result() rawResult {
 	j := rawResult{findings: p.run.conclude(&p.findings), exposure: counts{"channels-drained": p.drained}}
-	if p.drained < int64(len(p.run.streams)) { // Otherwise the drain ended before its bound.
+	if p.drained < int64(len(p.run.streams)) && !p.cutShort { // Otherwise the drain ended before its bound.
 		j.bounds = Bounds{boundDrain: p.ended - p.began}
 	}
 	if p.parked > 0 {
@@ -175,6 +179,8 @@ func (p *drain) result() rawResult {
 		j.missing = append(j.missing, "the run has no drain phase")
 	case p.ended == 0:
 		j.missing = append(j.missing, "the drain phase did not end")
+	case p.cutShort:
+		j.missing = append(j.missing, "the drain phase was ended early, because the topic had lost messages")
 	case p.slow != nil:
 		j.missing = append(j.missing, fmt.Sprintf("the consumers of %s were still busy with a backlog when the drain phase ended", p.slow))
 	}

@@ -189,7 +189,7 @@ func (p *noDataLoss) streamEnd(s *stream) (why string, since int64, left int) {
 		return "topic " + s.topic.name + " was read back to its end after the drain that began", p.drain.began, 0
 	case counted:
 		return "the target's statistics showed " + count(end.left, "message", "messages") + " left on the channel", end.reportedAt, end.left
-	case end.reportedAt == 0 && p.drain.ended > 0 && s.lastDeliveredAt < half && p.run.onBrokers.any.during(p.drain.began+1, p.drain.ended, machineStall) == 0 && s.attended() && !p.recoveries.halfDown():
+	case end.reportedAt == 0 && p.drain.ended > 0 && !p.drain.cutShort && s.lastDeliveredAt < half && p.run.onBrokers.any.during(p.drain.began+1, p.drain.ended, machineStall) == 0 && s.attended() && !p.recoveries.halfDown():
 		return "the channel delivered nothing in the second half of the drain, which ended", p.drain.ended, math.MaxInt
 	}
 	return "", 0, 0
@@ -229,24 +229,29 @@ func (p *producer) sentinelSeen(s *stream) bool {
 // separately, per channel.
 func (p *noDataLoss) readBack(t *topic, now int64) {
 	t.read, t.readAt = true, now
-	gone := func(id messageID, sent int64) {
+	p.eachFinishedAndUnread(t, func(id messageID, sent int64) {
 		if p.run.mayHaveExpired(t, sent, now) {
 			p.expiredRead++
 			return
 		}
 		p.add(Violation{ID: id.String(), T: now, Code: causeMissingOnReadBack,
 			Detail: fmt.Sprintf("%s was acked and consumed, but was missing when topic %s was read back to its end at %s", id, t.name, p.run.at(now))})
-	}
+	})
+}
+
+// eachFinishedAndUnread visits the acked messages of t that every channel has finished, and that no read
+// of the topic has shown.
+func (p *noDataLoss) eachFinishedAndUnread(t *topic, visit func(id messageID, sent int64)) {
 	for _, by := range p.run.producers {
 		for _, counter := range slices.Sorted(maps.Keys(by.open)) {
 			if m := by.open[counter]; m.topic == t && m.acked > 0 && m.missing == 0 && !m.foundInReadBack {
-				gone(m.messageID, m.firstAttempt())
+				visit(m.messageID, m.firstAttempt())
 			}
 		}
 		for _, number := range slices.Sorted(maps.Keys(by.compacted)) {
 			for i, facts := range by.compacted[number] {
 				if int(facts.topic)-1 == t.index && !facts.kept {
-					gone(messageID{by, number*blockSize + uint64(i)}, p.run.origin+int64(facts.sent)*sentUnit)
+					visit(messageID{by, number*blockSize + uint64(i)}, p.run.origin+int64(facts.sent)*sentUnit)
 				}
 			}
 		}
@@ -339,8 +344,8 @@ func (p *noDataLoss) lost(s *stream, found *findings) (expired int64) {
 	for m := p.run.waiting.first; m != nil; m = m.next {
 		if m.topic == s.topic && m.ackedAt < since {
 			a := &m.arrivals[s.slot]
-			switch unsure := a.consumed && p.run.lostLines > 0; {
-			case !a.expected() || a.stored > since || unsure:
+			switch {
+			case !a.expected() || a.stored > since || p.run.mayLackFinish(a):
 			case p.run.expired(m, s, max(since, s.topic.readAt)):
 				expired++
 			default:
@@ -368,6 +373,9 @@ func (p *noDataLoss) lost(s *stream, found *findings) (expired int64) {
 	}
 	return expired
 }
+
+// mayLackFinish reports whether the finish of a delivery may be among the lines that the history is missing.
+func (r *run) mayLackFinish(a *arrival) bool { return a.consumed && r.lostLines > 0 }
 
 // due returns the latest time at which m becomes ready for delivery or redelivery on s.
 func (p *noDataLoss) due(m *message, s *stream) int64 {

@@ -278,6 +278,7 @@ func (c *Checker) recordStatusPoll(e *history.Event) error {
 	case e.What == history.NoteBacklog:
 		c.loss.recordBacklog(s, e)
 		c.drain.left[s.index] = e.Text
+		c.drain.cutShort = c.drain.cutShort || e.Text == BacklogNotAwaited
 		return nil
 	}
 	p, counter := c.run.sender(e.ID)

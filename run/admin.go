@@ -203,7 +203,7 @@ func describeTask(t Task) string {
 // starts again while a fault is active, and while brokers restart after one.
 func (m *Machine) callTimedOut() bool {
 	a := &m.admin
-	if len(m.actions) > 0 || !m.settled(faults.Broker) && m.activeTime() < a.calmFrom+readyWithin {
+	if len(m.actions) > 0 || !m.settled(faults.Broker) && m.activeTime() < a.calmFrom+m.startWithin() {
 		a.since = m.activeTime()
 	}
 	if a.degraded = cmp.Or(a.degraded, m.withoutData()); a.degraded != "" {

@@ -94,8 +94,11 @@ func (e *Emptiness) Look(left map[string]int64, far int64) (proven []string) {
 // Done reports whether every channel is proven empty. Without channels, it is enough that the
 // producers have finished.
 func (e *Emptiness) Done() bool {
-	return len(e.last) >= e.producers && !slices.ContainsFunc(e.channels, func(c channel) bool { return c.seen < emptyPolls })
+	return e.producersAreDone() && !slices.ContainsFunc(e.channels, func(c channel) bool { return c.seen < emptyPolls })
 }
+
+// producersAreDone reports whether each producer has had its last message acknowledged, or given it up.
+func (e *Emptiness) producersAreDone() bool { return len(e.last) >= e.producers }
 
 // Rest calls the given function for every channel that is not proven empty, with a
 // description of its backlog.
@@ -163,7 +166,10 @@ func (m *Machine) drained() bool {
 	if !m.polling && !m.plan.Target.Absent() && m.reached(m.nextPoll) {
 		m.pollStatus()
 	}
-	return m.drain.Done() && !slices.ContainsFunc(m.processes, func(p *process) bool { return p.lagPolls > 0 })
+	if !m.drain.Done() {
+		return m.awaitsLostMessages()
+	}
+	return !slices.ContainsFunc(m.processes, func(p *process) bool { return p.lagPolls > 0 })
 }
 
 // statusIsSlow reports whether the latest status poll was slow. A broker that seems to lag may then

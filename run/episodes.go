@@ -141,7 +141,7 @@ func (m *Machine) mayPass(s episodeStep) bool {
 // lastStepIsInForce reports whether the faults before a step have been injected, or given up.
 func (m *Machine) lastStepIsInForce(next episodeStep) bool {
 	if m.scheduler.Pending(next.at) {
-		if m.timedOut(m.watchdog.since, pendingWithin) {
+		if m.timedOut(m.watchdog.since, m.targetWithin()) {
 			m.scheduler.DropPending(next.at)
 		}
 		return false

@@ -106,7 +106,7 @@ func (m *Machine) NextBrokerChange() (at int64, expected bool) {
 
 // forbidsFaults reports whether no fault of the plan may start now.
 func (m *Machine) forbidsFaults() bool {
-	return m.scheduler == nil || m.phase != history.PhaseChaos || m.quiet.open || m.quiet.wants(m.now) || m.operator.asked != nil || m.trials.runner.Busy()
+	return m.scheduler == nil || m.phase != history.PhaseChaos || m.quiet.open || m.quiet.wants(m.now) || m.operator.asked != nil || m.trials.runner.Busy() || m.outage.overdue
 }
 
 // reportAvailability tells the scheduler which brokers the cluster cannot count on.

@@ -86,8 +86,11 @@ type Machine struct {
 	watchdog   watchdog
 	reboot     reboot
 	replicas   replicaReading
-	broken     bool // the host has reported the event Broken
-	abandoned  bool // the run has given up on a broker
+	broken     bool  // the host has reported the event Broken
+	abandoned  bool  // the run has given up on a broker
+	outage     delay // the host has reported the event Down, and the brokers have not served since
+	servedAt   int64 // when the latest ack or delivery was observed
+	lossSearch lossSearch
 
 	hasFilePoints bool // a fault of the plan waits for a file operation
 	filePoints    []string
@@ -119,6 +122,7 @@ func New(c Config) *Machine {
 	m.reboot.allowed = c.RealTime && !m.externalBrokers() && c.Plan.Target.Size() > 1
 	m.replicas = newReplicaReading(c)
 	m.episodes = newEpisodes(c.Plan)
+	m.lossSearch = newLossSearch(c)
 	m.waits.slowStarts = c.SlowStarts
 	m.application.startsAfter = c.StartsAfter
 	m.adaptFaults(c)
@@ -192,10 +196,19 @@ func (m *Machine) timetable() []stage {
 		m.effectsStage(),
 		m.lastInvariantStage(),
 		{skip: func() bool { return p.Silence == 0 }, done: func() bool { return false }, timeout: p.Silence},
-		{phase: history.PhaseVerify, enter: func() { m.endAll(false) }, done: func() bool { return m.ended(false) }},
+		{phase: history.PhaseVerify, enter: m.beginVerify, done: func() bool { return m.ended(false) }},
 		m.storesStage(),
 		{skip: m.externalBrokers, enter: func() { m.endAll(true) }, done: func() bool { return m.ended(true) }},
 	})
+}
+
+// beginVerify stops the clients. If the brokers are down, no orderly end could show anything.
+func (m *Machine) beginVerify() {
+	if m.outage.overdue {
+		m.endDown()
+		return
+	}
+	m.endAll(false)
 }
 
 // Step processes an event and appends the resulting effects to fx. The time now must never
@@ -213,6 +226,10 @@ func (m *Machine) Step(now int64, ev Event, fx *Effects) {
 	}
 	for m.advance(); !m.Over(); m.advance() {
 		if m.endWithoutMajority(); m.Over() {
+			break
+		}
+		m.endIfDown()
+		if m.Over() {
 			break
 		}
 		s := &m.stages[m.stage]
@@ -299,7 +316,13 @@ func (m *Machine) handleEvent(ev *Event) {
 	case Asked:
 		m.quiet.wanted, m.watchdog.longest = max(m.quiet.wanted, ev.For), max(m.watchdog.longest, ev.For)
 	case Overdue:
-		m.process(ev.Process).overdue = true
+		m.process(ev.Process).delay.begin(m.activeTime())
+	case Down:
+		m.brokersAreDown()
+	case NotDown:
+		m.endOutage(m.now)
+	case LossFound:
+		m.lossSearch.found = ev.Text
 	case Broken:
 		m.broken = true
 	case EffectsSettled:
@@ -318,6 +341,7 @@ func (m *Machine) handleEvent(ev *Event) {
 func (m *Machine) Observe(now int64, e history.Event) {
 	switch e.Ev {
 	case history.Ack:
+		m.served(now)
 		if m.acks++; m.acks == m.plan.Phases.WarmUpAcks {
 			m.deadline = now
 		}
@@ -326,6 +350,7 @@ func (m *Machine) Observe(now int64, e history.Event) {
 			m.far++
 		}
 	case history.Consume:
+		m.served(now)
 		m.consumes++
 	case history.Note:
 		if p := m.process(e.Src); p != nil && e.What == history.NoteStarted && p.running { // a process's exit is always reported after its last line
@@ -387,7 +412,10 @@ func (m *Machine) reached(t int64) bool {
 // so the start time must come from Machine.activeTime.
 func (m *Machine) timedOut(since, within int64) bool { return m.reached(since + within + m.stalled) }
 
-func (m *Machine) do(e Effect) { m.fx.List = append(m.fx.List, e) }
+func (m *Machine) do(e Effect) {
+	e.Down = m.outage.overdue
+	m.fx.List = append(m.fx.List, e)
+}
 
 // record appends a line to the harness's history.
 func (m *Machine) record(e history.Event) {
@@ -463,6 +491,7 @@ type Progress struct {
 	TrialsLeft     int    // number of standard faults that are expected to follow it
 	Episode        string // description of the episode in progress, such as "episode 3 of 30: …", or ""
 	Wait           Wait   // the long wait of the standard faults, once it has lasted a minute; zero if there is none
+	Activity       string // what the run is doing, for when no other field says more
 }
 
 // Wait describes a long wait of the standard faults.
@@ -473,6 +502,7 @@ func (m *Machine) Progress() Progress {
 	return Progress{
 		Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.effective, Waiting: m.waiting(), Episode: m.describeEpisode(),
 		Trial: m.trials.runner.Current(), TrialsLeft: m.trials.runner.Left(), Wait: m.trials.runner.Wait(),
+		Activity: m.activity(),
 	}
 }
 

@@ -144,7 +144,7 @@ func (m *Machine) mayStep(o *operation) bool {
 	switch {
 	case len(o.steps) > 0 && o.steps[0].retire: // stop a removed broker without delay, because it only rejects clients
 		return true
-	case m.operator.asked != nil || m.quiet.open || m.quiet.wants(m.now):
+	case m.operator.asked != nil || m.quiet.open || m.quiet.wants(m.now) || m.outage.overdue:
 		return false
 	case m.phase != history.PhaseChaos:
 		return true

@@ -18,7 +18,7 @@
 // Misbehaviour of the target is not an error. If a broker panics, exits, never becomes
 // ready or ignores a stop request, the machine writes a note to the history and the run
 // continues to its verdict. A run ends early only if the harness itself fails, if no majority of
-// the brokers is left, or if it has made no progress for several minutes.
+// the brokers is left, if the brokers do not serve again, or if it has made no progress for several minutes.
 //
 //det:ring0
 package run
@@ -97,7 +97,7 @@ const (
 	Declined     // the system refused the requested cluster change or task, for a reason that it documents
 	Progressed   // one call of the task in progress has succeeded
 
-	Overdue // the starting broker Process is certain to have missed its deadline, so the run need not wait for it
+	Overdue // the starting broker Process is certain to have missed its deadline, so the run waits only a little longer
 
 	EffectsSettled // the application under test has finished its work; Slow is set if a long lease could still add an effect
 
@@ -108,6 +108,10 @@ const (
 	Calling
 
 	ReplicasRead // the replicas of the workload's topic are Replicas, or Text says why they are unknown
+
+	Down      // the run has failed, because the brokers have served no client within their deadline
+	NotDown   // the latest Down no longer holds, although the brokers may have had no client to serve
+	LossFound // the topic lacks an acknowledged message; Text is for the note of each channel that is not awaited
 )
 
 // Event is an observation that a host passes to Machine.Step.
@@ -184,6 +188,7 @@ const (
 	Release      // make the consumer Process finish those deliveries, or the producer return to its usual pace
 	ReadReplicas // read each replica of the workload's topic and its Channels -> ReplicasRead
 	Rush         // make the producer Process send up to Count extra messages, one right after another
+	SeekLoss     // read the workload's topic to its end, without a line in the history -> LossFound, or no response
 )
 
 // Effect is a command that the machine gives to its host.
@@ -202,6 +207,7 @@ type Effect struct {
 	Waited   int64 // for Abandon, the time without faults in which the call failed to succeed; 0 if the call is not judged
 	Replicas bool  // for Look, also report the brokers whose replicas of the topic lag
 	Traced   bool  // for Start, a fault needs the broker's file operations
+	Down     bool  // the brokers have missed their deadline to serve again, so the host should not wait long for them
 	Until    int64
 	Count    int
 	Text     string

@@ -22,6 +22,7 @@ import (
 //	acks 3, began consumer-1, sentinel, consumed     history lines
 //	published m1, delivered m1 consumer-a-1          the history lines of one message
 //	calling broker-1 read a   a file operation
+//	overdue broker-1, down, not-down, loss     what the checker is certain of
 //	asked 5, stood 9          in seconds
 //	-                         time passes
 type script struct {
@@ -119,6 +120,14 @@ func eventOf(text string, now int64) (ev Event, lines []history.Event) {
 		ev = Event{Kind: ReplicasRead}
 	case "calling":
 		ev = Event{Kind: Calling, Process: words[1], Text: words[2] + " " + words[3]}
+	case "overdue":
+		ev = Event{Kind: Overdue, Process: words[1]}
+	case "down":
+		ev = Event{Kind: Down}
+	case "not-down":
+		ev = Event{Kind: NotDown}
+	case "loss":
+		ev = Event{Kind: LossFound, Text: "not awaited"}
 	case "joined":
 		ev = Event{Kind: Joined, Process: words[1]}
 	case "survey":
@@ -189,5 +198,5 @@ func words(e *Effect) string {
 	case Grant:
 		return fmt.Sprintf("grant until %d", e.Until/millisecond)
 	}
-	return strings.TrimSpace(map[EffectKind]string{Stop: "stop", Kill: "kill", Drain: "drain", Hold: "hold", Release: "release", Rush: "rush", Look: "look", Done: "done"}[e.Kind] + " " + e.Process + e.Text)
+	return strings.TrimSpace(map[EffectKind]string{Stop: "stop", Kill: "kill", Drain: "drain", Hold: "hold", Release: "release", Rush: "rush", Look: "look", SeekLoss: "seek loss", Done: "done"}[e.Kind] + " " + e.Process + e.Text)
 }

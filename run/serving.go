@@ -56,7 +56,7 @@ func (m *Machine) serviceWithin(allReady bool) int64 {
 		within += busyMachineWithin
 	}
 	if !allReady { // the supervisor gives up a process that does not start
-		within += readyWithin
+		within += m.startWithin()
 	}
 	return within
 }

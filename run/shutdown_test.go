@@ -40,13 +40,17 @@ func TestSlowShutdownIsAFailureUnlessItIsAnotherSystemsLast(t *testing.T) {
 	}
 }
 
-func TestOverdueBrokerIsLeftOutAtOnce(t *testing.T) {
+func TestOverdueBrokerIsLeftOutAfterOneMoreWait(t *testing.T) {
 	m := booted(t, planOf())
 	notesAfter(m, 0, Event{Kind: Exited, Process: "broker-2", End: Crashed}, "")
 	if got := notesAfter(m, maxRestart, Event{}, "broker-2"); got != history.NoteRestarted {
 		t.Fatalf("the note is %q, want a restart", got)
 	}
-	if got := notesAfter(m, 0, Event{Kind: Overdue, Process: "broker-2"}, "broker-2"); got != history.NoteAbsent || !m.process("broker-2").retired {
+	notesAfter(m, 0, Event{Kind: Overdue, Process: "broker-2"}, "broker-2")
+	if got := notesAfter(m, lateWithin-1, Event{}, "broker-2"); got != "" {
+		t.Fatalf("the note is %q before the wait is over", got)
+	}
+	if got := notesAfter(m, 1, Event{}, "broker-2"); got != history.NoteAbsent || !m.process("broker-2").retired {
 		t.Errorf("the note is %q, and the run still waits: %v", got, !m.process("broker-2").retired)
 	}
 }

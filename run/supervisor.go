@@ -22,13 +22,14 @@ type process struct {
 	startedAt    int64 // when the latest start began, not counting machine stalls
 	restartAt    int64 // when the supervisor restarts the process, or never
 	failures     int   // consecutive starts that ended in an exit before the process was ready
-	overdue      bool  // the host has reported that the latest start took too long
+	delay        delay // since the host reported that the latest start took too long
 	hindered     bool  // the latest start came while another fault was active on the process
 
 	// The remaining fields describe brokers.
 	metFailingDisk bool   // disk operations may have failed during the latest start
 	member         bool   // in the cluster; false for a new broker that has not joined and for a replaced or wiped one
 	givenUp        bool   // the run no longer waits for the broker to come back
+	deserted       bool   // the broker has quarantined itself, although its disk lost no data
 	caughtUp       bool   // the broker was wiped, and an audit has since found its replicas up to date
 	rebooting      bool   // restartCluster has killed the broker, and it has not been started again
 	diskDamaged    bool   // the disk may have lost acknowledged data, so the broker may exclude itself from the cluster
@@ -76,7 +77,7 @@ func (m *Machine) start(p *process) {
 	if p.incarnations > 1 && p.Role == faults.Broker && !p.rebooting { // a cluster that never formed has nothing to recover
 		m.note(history.NoteRestarted, p, "")
 	}
-	p.runs, p.overdue, p.rebooting = p.program, false, false
+	p.runs, p.delay, p.rebooting = p.program, delay{}, false
 	p.hindered = slices.ContainsFunc(m.actions, func(a *action) bool { return a.on == p && !a.spec.Ends })
 	p.metFailingDisk = m.diskFails(p)
 	traced := m.watchStart(p)
@@ -170,6 +171,7 @@ func (m *Machine) ready(p *process, apart string) {
 // which violates an invariant.
 func (m *Machine) quarantined(p *process, why string) {
 	if p.member && !p.diskDamaged && !p.leaving {
+		p.deserted = true
 		m.note(history.NoteInvariant, p, "quarantine: "+p.Name+" quarantined itself (stopped taking part in its cluster) although its disk lost no data: "+why)
 	}
 	p.member = false
@@ -224,6 +226,20 @@ func (m *Machine) exited(p *process, how End, words string) {
 	default:
 		p.restartAt = m.now + m.rng.Between(minRestart, maxRestart)
 	}
+}
+
+// notReadyInTime is the reason for which a starting broker is given up.
+const notReadyInTime = "it did not become ready in time"
+
+// startHasFailed reports whether the run stops waiting for p to become ready.
+func (m *Machine) startHasFailed(p *process) bool {
+	switch {
+	case p.Role != faults.Broker:
+		return m.timedOut(p.since, readyWithin)
+	case p.delay.overdue:
+		return len(m.actions) == 0 && m.isHopeless(p.delay)
+	}
+	return m.timedOut(p.since, m.startWithin())
 }
 
 // leaveOut abandons a broker that does not come back. The run continues if a majority is left.
@@ -288,7 +304,7 @@ func (m *Machine) supervise(p *process) {
 	case !p.ready && p.Role == faults.Application && m.application.startsAfter != nil: // the host limits a first start, by the number of services
 	case p.Role == faults.Broker && p.awaitsHealedStart():
 		m.restartOnHealedDisk(p)
-	case !p.ready && !p.retired && (p.overdue && len(m.actions) == 0 || m.timedOut(p.since, readyWithin)):
+	case !p.ready && !p.retired && m.startHasFailed(p):
 		if p.Role != faults.Broker {
 			m.fail(p.Name + " did not start in time")
 			return
@@ -296,7 +312,7 @@ func (m *Machine) supervise(p *process) {
 		if m.restartCluster(p.Name + " did not become ready") {
 			return
 		}
-		m.leaveOut(p, "it did not become ready in time")
+		m.leaveOut(p, notReadyInTime)
 		if !m.externalBrokers() {
 			m.end(p, Killed)
 		}

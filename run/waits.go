@@ -138,7 +138,7 @@ func (m *Machine) mustWait(point waitPoint) bool {
 	if busy || !w.stopped {
 		w.busyAt = m.activeTime()
 	}
-	if m.activeTime() >= w.busyAt+pendingWithin {
+	if m.activeTime() >= w.busyAt+m.targetWithin() {
 		m.scheduler.DropPending(point.at)
 	}
 	return busy || m.scheduler.Pending(point.at)

@@ -79,6 +79,7 @@ func (m *Machine) endWithoutMajority() {
 		}
 	}
 	if len(gone) > left || len(gone) == left && left > 1 {
+		m.skipRemainingFaults()
 		m.endEarly("because no majority was left without " + strings.Join(gone, " and "))
 	}
 }
@@ -98,6 +99,9 @@ func (m *Machine) endEarly(why string) {
 
 // waiting returns what a run that is making no progress waits for, or else "".
 func (m *Machine) waiting() string {
+	if m.outage.overdue && !m.Over() {
+		return m.describeOutage()
+	}
 	if m.stage < 0 || m.Over() || m.stages[m.stage].timeout > 0 || m.activeTime() < m.watchdog.since+mentionAfter {
 		return ""
 	}

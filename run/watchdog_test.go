@@ -69,11 +69,15 @@ func TestALongFaultIsNotMistakenForAStuckRun(t *testing.T) {
 }
 
 func TestARunEndsWhenNoMajorityIsLeft(t *testing.T) {
-	m := booted(t, planOf())
+	plan := planOf()
+	plan.Phases.Chaos = 10 * minute
+	m := booted(t, plan)
 	for i, broker := range []string{"broker-1", "broker-2"} {
 		m.Step(m.now, Event{Kind: Exited, Process: broker, End: Crashed}, &Effects{})
 		m.Step(m.now+maxRestart, Event{}, &Effects{})
 		m.Step(m.now, Event{Kind: Overdue, Process: broker}, &Effects{})
+		m.Step(m.now+lateWithin, Event{}, &Effects{})
+		m.Step(m.now, Event{Kind: Exited, Process: broker, End: Killed}, &Effects{})
 		if m.Over() != (i == 1) || len(m.LeftOut()) != i {
 			t.Errorf("without %s: over %v, left out %q", broker, m.Over(), m.LeftOut())
 		}

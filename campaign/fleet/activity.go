@@ -25,6 +25,7 @@ type activeRun struct {
 	began time.Time
 	doing string        // see pulse.Doing
 	left  time.Duration // see pulse.Left
+	found string        // see pulse.Found
 }
 
 func (a *activity) begin(r run, now time.Time) {
@@ -40,7 +41,7 @@ func (a *activity) observe(r run, p pulse) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if known, active := a.runs[r]; active {
-		known.doing, known.left = p.Doing, p.Left
+		known.doing, known.left, known.found = p.Doing, p.Left, p.Found
 		a.runs[r] = known
 	}
 }
@@ -60,17 +61,41 @@ func (a *activity) list() []activeRun {
 	})
 }
 
-// describeRuns returns a line for each run. named says whether the lines need the scenario.
+// describeRuns returns a line for each run, and another for its first violation. named says whether the lines need the scenario.
 func describeRuns(runs []activeRun, named bool, now time.Time) string {
 	var lines []string
 	for _, r := range runs {
-		line := fmt.Sprintf("seed %d, %.0f s: %s", r.seed, now.Sub(r.began).Seconds(), r.doing)
+		name := fmt.Sprint("seed ", r.seed)
 		if named {
-			line = r.scenario + ", " + line
+			name = r.scenario + ", " + name
+		}
+		line := fmt.Sprintf("%s, %.0f s: %s", name, now.Sub(r.began).Seconds(), r.doing)
+		if property, _, _ := strings.Cut(r.found, ":"); property != "" {
+			line += "; FAILS " + property + "\n" + violationMark + name + ": " + r.found
 		}
 		lines = append(lines, line)
 	}
 	return strings.Join(lines, "\n")
+}
+
+// violationMark starts the line of a violation in Progress.Runs.
+const violationMark = "found: "
+
+// Violations returns the first certain violation of each run in progress, after the run's name.
+func (p Progress) Violations() (list []string) {
+	for line := range strings.SplitSeq(p.Runs, "\n") {
+		if text, ok := strings.CutPrefix(line, violationMark); ok {
+			list = append(list, text)
+		}
+	}
+	return list
+}
+
+// WithoutViolations returns the progress with only one line for each run.
+func (p Progress) WithoutViolations() Progress {
+	isViolation := func(line string) bool { return strings.HasPrefix(line, violationMark) }
+	p.Runs = strings.Join(slices.DeleteFunc(strings.Split(p.Runs, "\n"), isViolation), "\n")
+	return p
 }
 
 // timeLeft estimates the time until open runs have ended, of which some are in progress. The others

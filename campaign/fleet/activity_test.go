@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -21,6 +22,22 @@ func TestACampaignSaysWhatEachRunIsDoing(t *testing.T) {
 	const want = "seed 2, 40 s: chaos phase, episode 3 of 30, waiting for broker-1 to become ready\nseed 3, 40 s: setting up"
 	if got := describeRuns(a.list(), false, start.Add(40*time.Second)); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestACampaignKnowsTheFirstViolationOfARun(t *testing.T) {
+	var a activity
+	start := time.Unix(0, 0)
+	a.begin(run{"orders", 1}, start)
+	first := &driver.Finding{Property: "comes-back", Text: "broker-1 crashed"}
+	latest := &driver.Finding{Property: "producer-progress", Text: "no send was acked", Earlier: first}
+	a.observe(run{"orders", 1}, pulse{Doing: "chaos phase", Found: firstViolation(latest)})
+	p := Progress{Runs: describeRuns(a.list(), true, start.Add(9*time.Second))}
+	if got := p.Violations(); !slices.Equal(got, []string{"orders, seed 1: comes-back: broker-1 crashed"}) {
+		t.Errorf("the violations are %q", got)
+	}
+	if got := p.WithoutViolations().Runs; got != "orders, seed 1, 9 s: chaos phase; FAILS comes-back" {
+		t.Errorf("the runs are %q", got)
 	}
 }
 

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -33,6 +34,7 @@ type pulse struct {
 	Elapsed time.Duration `json:"elapsed"`
 	Doing   string        `json:"doing"` // a phrase, such as "chaos phase"
 	Left    time.Duration `json:"left"`  // the time that the run still needs; 0 if unknown
+	Found   string        `json:"found"` // the run's first violation that is certain, or ""
 }
 
 // cost is what one run needs, or what a machine has to offer.
@@ -88,10 +90,19 @@ func sendPulses(out io.Writer, inContainers bool, rest forecast) *pulser {
 				m.measure(ctx)
 			}
 			next := pulse{Booted: booted, Cost: m.cost, Starved: p.Starved, Elapsed: p.Elapsed, Doing: doing, Left: rest.left(p, time.Since(m.start.at))}
+			next.Found = firstViolation(p.Found)
 			_ = send(out, response{Pulse: &next}) // the final response reports a broken pipe
 		}
 	})
 	return s
+}
+
+// firstViolation describes the earliest of a run's findings. It returns "" if there is none.
+func firstViolation(latest *driver.Finding) string {
+	if latest == nil {
+		return ""
+	}
+	return cmp.Or(firstViolation(latest.Earlier), latest.Brief())
 }
 
 // costMeter measures this process, its descendants and its containers.

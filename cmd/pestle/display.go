@@ -26,10 +26,10 @@ type display struct {
 	brief    bool // leave as few lines as possible, so that a passing run fits on one screen
 	lines    int  // number of permanent lines printed
 	statuses int  // number of those lines that announced a slow step
-	reported int  // number of progress lines that a brief display has printed for this run
+	reported int  // the age of this run, in units of briefDelay, when a brief display last printed its progress
 
 	dir   string   // the directory of the run, as the user would type it; "" if the run is not kept
-	found []string // the fingerprints of the findings that have been printed
+	found []string // the fingerprints of the findings that have been printed; in a campaign, their lines
 	waits waitLog
 
 	listed time.Duration // the age of the campaign when a terminal last got the lines of its runs
@@ -43,10 +43,9 @@ func newDisplay(out io.Writer) *display {
 const (
 	maxStatusLines = 3 // lines about slow steps and progress, if the output is not a terminal
 	maxNoteLines   = 6
-	// In a log file, a run without --verbose reports its progress after briefDelay, and then
-	// once in each briefInterval. The output of a typical run therefore stays short.
-	briefDelay    = time.Minute
-	briefInterval = 3 * time.Minute
+	// In a log file, a run without --verbose reports its progress once in each briefDelay. The output
+	// of a typical run therefore stays short.
+	briefDelay = time.Minute
 )
 
 // campaignInterval is the time between two permanent reports of a campaign's progress. It leaves a busy
@@ -100,12 +99,16 @@ func (d *display) findings(latest *driver.Finding, label, remark string) {
 	}
 	d.findings(latest.Earlier, label, remark)
 	d.found = append(d.found, latest.Fingerprint)
-	which := "--all-faults"
-	if latest.Trial != "" {
-		which = "--only " + format.Quoted(latest.Trial)
+	if latest.OfBrokers {
+		d.Line("%-10s %s", label, latest.Brief())
+	} else {
+		which := "--all-faults"
+		if latest.Trial != "" {
+			which = "--only " + format.Quoted(latest.Trial)
+		}
+		d.Line("%-10s %s.%s", label, format.Printable(format.UpperFirst(latest.Text)), remark)
+		d.Line("           %s %s", page.ReplayCommand(d.dir), format.Printable(which))
 	}
-	d.Line("%-10s %s.%s", label, format.Printable(format.UpperFirst(latest.Text)), remark)
-	d.Line("           %s %s", page.ReplayCommand(d.dir), format.Printable(which))
 	if len(d.found) == 1 {
 		d.Line("           The run goes on. Ctrl-C ends it, and writes the report.")
 	}
@@ -121,9 +124,9 @@ func (d *display) progress(p driver.Progress) {
 	if d.brief && !d.Terminal {
 		if p.Elapsed < briefDelay { // a new run of the same command starts over
 			d.reported = 0
-		} else if p.Elapsed >= briefDelay+time.Duration(d.reported)*briefInterval {
-			d.reported++
-			d.line("%s phase, %.0f s elapsed; %s", p.Phase, p.Elapsed.Seconds(), cmp.Or(waitingFor(p), "--verbose shows continuous progress"))
+		} else if intervals := int(p.Elapsed / briefDelay); intervals > d.reported {
+			d.reported = intervals
+			d.Line("%s", briefProgress(p)) // the summary is not shortened to make room for it
 		}
 		return
 	}
@@ -151,6 +154,16 @@ func (d *display) progress(p driver.Progress) {
 	d.Shown, d.phase, d.acks = now, p.Phase, p.Acks
 }
 
+// briefProgress returns the progress line for a log file.
+func briefProgress(p driver.Progress) string {
+	text := fmt.Sprintf("%s phase, %.0f s elapsed", p.Phase, p.Elapsed.Seconds())
+	if p.Planned > 0 {
+		text += fmt.Sprintf(", faults %d/%d", p.Faults, max(p.Faults, p.Planned))
+	}
+	p.Episode = cmp.Or(p.Episode, p.Activity)
+	return strings.TrimSuffix(text+"; "+waitingFor(p), "; ")
+}
+
 // waitingFor says what holds up a run, or else which standard fault or episode is in progress. It may return "".
 func waitingFor(p driver.Progress) string {
 	doing := cmp.Or(p.Trial, p.Episode)
@@ -176,8 +189,15 @@ func countFaultsLeft(p driver.Progress) string {
 	return format.Counted(int64(p.TrialsLeft)+1, "fault") + " left"
 }
 
-// campaign shows a campaign's progress. Updates are rate-limited.
+// campaign shows a campaign's progress. Updates are rate-limited, but a run's first violation is shown at once.
 func (d *display) campaign(p fleet.Progress) {
+	for _, violation := range p.Violations() {
+		if !slices.Contains(d.found, violation) {
+			d.found = append(d.found, violation)
+			d.Line("%-10s %s", "found", violation)
+		}
+	}
+	p = p.WithoutViolations()
 	now, interval := time.Now(), d.Interval()
 	if !d.Terminal {
 		interval = campaignInterval

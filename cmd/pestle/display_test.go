@@ -100,3 +100,39 @@ waiting    for input 3 (6 of up to 65 min)
 		t.Errorf("got\n%swant\n%s", &out, want)
 	}
 }
+
+func TestALogGetsAViolationAtOnceAndProgressEachMinute(t *testing.T) {
+	var out strings.Builder
+	show := newRunDisplay(&out, false)
+	show.dir = "runs/q"
+	p := driver.Progress{Planned: 9}
+	p.Phase, p.Faults, p.Activity = "chaos", 2, "between two faults"
+	for ; p.Elapsed <= 2*time.Minute; p.Elapsed += time.Second {
+		if p.Elapsed == 70*time.Second {
+			p.Failed = "comes-back"
+			p.Found = &driver.Finding{Property: p.Failed, Fingerprint: p.Failed, Text: "broker-1 crashed", OfBrokers: true}
+		}
+		show.progress(p)
+	}
+	const want = `chaos phase, 60 s elapsed, faults 2/9; between two faults
+found      comes-back: broker-1 crashed
+           The run goes on. Ctrl-C ends it, and writes the report.
+chaos phase, 120 s elapsed, faults 2/9; FAILS comes-back; between two faults
+`
+	if out.String() != want {
+		t.Errorf("got\n%swant\n%s", &out, want)
+	}
+}
+
+func TestACampaignPrintsAViolationOnceAndAtOnce(t *testing.T) {
+	var out strings.Builder
+	show := newDisplay(&out)
+	show.campaign(fleet.Progress{Runs: "seed 1, 9 s: chaos phase"})
+	out.Reset()
+	for range 2 {
+		show.campaign(fleet.Progress{Runs: "seed 1, 10 s: chaos phase; FAILS comes-back\nfound: seed 1: comes-back: broker-1 crashed"})
+	}
+	if want := "found      seed 1: comes-back: broker-1 crashed\n"; out.String() != want {
+		t.Errorf("got\n%swant\n%s", &out, want)
+	}
+}

@@ -27,8 +27,12 @@ func TestABriefDisplayLeavesRoomForTheSummary(t *testing.T) {
 		show.status("a slow step")
 		show.progress(driver.Progress{Elapsed: time.Duration(i) * time.Second, Total: time.Hour})
 	}
-	if lines := strings.Count(out.String(), "\n"); lines != show.lines || lines != maxNoteLines+maxStatusLines+1 {
+	const progressLines = 3 // one for each minute; they do not shorten the summary
+	if lines := strings.Count(out.String(), "\n"); lines != show.lines+progressLines {
 		t.Errorf("it counts %d lines and prints:\n%s", show.lines, &out)
+	}
+	if show.lines > maxNoteLines+maxStatusLines {
+		t.Errorf("%d lines shorten the summary:\n%s", show.lines, &out)
 	}
 }
 
@@ -38,8 +42,8 @@ func TestALongRunKeepsReportingProgress(t *testing.T) {
 	for i := range 11 * 60 {
 		show.progress(driver.Progress{Elapsed: time.Duration(i) * time.Second, Total: time.Hour})
 	}
-	if lines := strings.Count(out.String(), "\n"); lines != 4 {
-		t.Errorf("got %d lines, want those of minutes 1, 4, 7 and 10:\n%s", lines, &out)
+	if lines := strings.Count(out.String(), "\n"); lines != 10 {
+		t.Errorf("got %d lines, want one for each minute:\n%s", lines, &out)
 	}
 }
 

@@ -14,7 +14,10 @@ import (
 
 // Checked returns the Options that connect a run with a checker.
 func Checked(check *checker.Checker) Options {
-	return Options{Sink: check.Observe, Overdue: check.Overdue, Broken: check.Broken, Verdict: check.Verdict}
+	return Options{
+		Sink: check.Observe, Verdict: check.Verdict, Certain: check.Certain,
+		Overdue: check.Overdue, Broken: check.Broken, Down: check.Down, WouldMiss: check.WouldMiss,
+	}
 }
 
 // unskipped returns a clause that says why this process has no clock that skips time, if that is known.

@@ -55,11 +55,19 @@ type Options struct {
 	Progress func(Progress)             // called on every iteration of the main loop; may be nil
 
 	// Overdue reports whether the events so far prove that a restarted broker has missed its
-	// deadline to be ready. The run then stops waiting for that broker. It may be nil.
+	// deadline to be ready. The run then limits its wait for that broker. It may be nil.
 	Overdue func(broker string) bool
 	// Broken reports whether the events so far prove that the cluster is broken; see run.Broken.
 	// It may be nil, and is used only together with Overdue.
 	Broken func() bool
+	// Down reports whether the events so far prove that the brokers have not come back; see run.Down.
+	// It may be nil, and is used only together with Overdue.
+	Down func() bool
+	// Certain returns the properties that are violated whatever follows, for Progress.Found of a run
+	// without standard faults. It may be nil, and is used only together with Overdue.
+	Certain func() []checker.Property
+	// WouldMiss reports whether a topic that has only these IDs has lost a message. It may be nil.
+	WouldMiss func(topic string, ids map[string]bool) bool
 	// Verdict returns the verdict on the events so far, for Progress.Found. It may be nil.
 	Verdict func() checker.Verdict
 
@@ -84,8 +92,8 @@ type Progress struct {
 	Planned        int           // number of faults in the plan
 	Starved        time.Duration // time for which brokers have waited for a CPU, summed over the brokers
 	Skipped        time.Duration // idle time that has been skipped; Elapsed is real time, and does not have it
-	Failed         string        // with standard faults, a property that is certain to be violated, or ""
-	Found          *Finding      // with standard faults, the latest finding, or nil
+	Failed         string        // a property that is certain to be violated, or ""
+	Found          *Finding      // the latest finding, or nil
 	Suspected      *Finding      // with standard faults, the latest suspicion that may still clear, or nil; it has no Property
 }
 
@@ -330,7 +338,7 @@ func (l *runner) runCycle() {
 	l.check(l.checkScripted())
 	l.check(l.inbox.read(l.observe))
 	l.pollQuietRequests()
-	l.giveUpOverdue(time.Now())
+	l.askChecker(time.Now())
 	l.noteStall(runclock.Real())
 	if len(l.pending) == 0 && stream.Now() >= l.machine.NextDeadline() {
 		l.enqueue(run.Event{})
@@ -377,11 +385,10 @@ func (l *runner) reportProgress() {
 	if l.Plan.Standard == nil {
 		phases := l.Plan.Phases
 		p.Total = time.Duration(phases.WarmUpWithin + l.Plan.ExpectedChaos() + phases.DrainWithin)
-	} else {
-		p.Failed = l.found.firstProperty()
-		p.Found = l.found
-		p.Suspected = l.suspected
 	}
+	p.Failed = l.found.firstProperty()
+	p.Found = l.found
+	p.Suspected = l.suspected
 	l.Progress(p)
 }
 

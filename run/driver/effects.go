@@ -30,14 +30,7 @@ func (l *runner) execute(e *run.Effect) {
 		l.booted = l.booted || e.Line.Ev == history.Phase && e.Line.What != history.PhaseBoot
 		verify := e.Line.Ev == history.Phase && e.Line.What == history.PhaseVerify
 		if verify {
-			l.verifying = true
-			l.app.Finish()
-			l.finishSideTopics()
-			l.awaitManyTopics()
-			l.readValues()
-			l.readBack()
-			l.checkNeighbours()
-			l.checkResources()
+			l.beginVerify(e.Down)
 		}
 		if e.Line.Ev == history.Phase {
 			l.phaseChanged(e.Line.What)
@@ -62,8 +55,9 @@ func (l *runner) execute(e *run.Effect) {
 		if e.Line.Ev == history.Phase && e.Line.What == history.PhaseChaos {
 			l.check(l.app.CheckNoContainerScript())
 		}
-		if verify {
+		if verify && !e.Down {
 			l.noteVanished()
+			l.inspectAtEnd()
 		}
 	case run.Start:
 		if l.node(e.Process).Name != "" {
@@ -90,6 +84,8 @@ func (l *runner) execute(e *run.Effect) {
 		l.check(l.Host.Tell(e.Process, "rush "+strconv.Itoa(e.Count)))
 	case run.ReadReplicas:
 		go l.readReplicas(l.cluster.Members(), e.Channels)
+	case run.SeekLoss:
+		go l.seekLoss(l.members(""))
 	case run.Impose:
 		l.inject(e.Fault)
 	case run.Lift:
@@ -133,8 +129,28 @@ func (l *runner) execute(e *run.Effect) {
 		l.over = true
 		if e.Text != "" {
 			l.check(errors.New(l.app.ExplainFailure(e.Text)))
+		} else if e.Down {
+			l.collectLastEvidence()
 		}
 	}
+}
+
+// beginVerify makes the checks that follow the drain. It blocks the run. Brokers that are down would use
+// up the timeout of each check, so they are only asked briefly for their messages.
+func (l *runner) beginVerify(down bool) {
+	l.verifying = true
+	l.app.Finish()
+	if down {
+		l.readBack(downWithin)
+		return
+	}
+	l.finishSideTopics()
+	l.awaitManyTopics()
+	l.readValues()
+	l.noteLeftovers()
+	l.readBack(readBackWithin)
+	l.checkNeighbours()
+	l.checkResources()
 }
 
 func (l *runner) node(name string) systems.Node {

@@ -3,13 +3,15 @@ package driver
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
+	"pestle/internal/format"
 )
 
-// This file picks up the violations and suspicions of a run with standard faults while it is in progress.
+// This file picks up the violations and suspicions of a run while it is in progress.
 
 // Finding is the first example of one cause of violations. A Finding never changes.
 type Finding struct {
@@ -17,7 +19,18 @@ type Finding struct {
 	Fingerprint string
 	Text        string   // a clause that says what happened
 	Trial       string   // the name of the standard fault that caused it, or ""
+	OfBrokers   bool     // the run has no standard faults, and this is the first violation of its property
 	Earlier     *Finding // the run's previous finding, or nil
+}
+
+// Brief returns the property and the text on one line of limited length. The text may quote a log.
+func (f *Finding) Brief() string {
+	const longest = 240
+	text := []rune(format.Printable(strings.Join(strings.Fields(f.Text), " ")))
+	if len(text) > longest {
+		text = append(text[:longest], '…')
+	}
+	return f.Property + ": " + string(text)
 }
 
 // has reports whether f or an earlier finding has a fingerprint. f may be nil.
@@ -70,6 +83,19 @@ func isBroken(verdict checker.Verdict, u checker.Undecided) bool {
 	})
 }
 
+// pickUpCertain adds the first violation of each property, in a run without standard faults. The summary
+// follows the last phase at once.
+func (l *runner) pickUpCertain() {
+	if l.Certain == nil || l.Plan.Standard != nil || l.verifying {
+		return
+	}
+	for _, p := range l.Certain() {
+		if !l.found.has(p.Slug) { // its cause may still change, from a late broker to an absent one
+			l.found = &Finding{Property: p.Slug, Fingerprint: p.Slug, Text: p.Violations[0].Detail, OfBrokers: true, Earlier: l.found}
+		}
+	}
+}
+
 // sink passes an event to Options.Sink. A check of one instance can take a loss or that instance's stall
 // back, so those are picked up only between two standard faults. A hang, and a stall of the whole
 // application, are final at once.
@@ -102,9 +128,12 @@ func (l *runner) pickUpStalls() {
 	l.found = l.found.with(slices.DeleteFunc(l.Verdict().Properties, isOther))
 }
 
-// hasFailed reports whether a violation is certain. Call it only while no fault is active.
+// hasFailed reports whether a violation of the standard faults is certain. Call it only while no fault is active.
 func (l *runner) hasFailed() bool {
-	if l.found == nil && l.Plan.Standard != nil && l.Verdict != nil {
+	if l.Plan.Standard == nil {
+		return false
+	}
+	if l.found == nil && l.Verdict != nil {
 		l.found = l.found.with(l.Verdict().Properties)
 	}
 	return l.found != nil

@@ -19,7 +19,7 @@ const (
 // blocks the run, and takes long only if there are any.
 func (l *runner) noteLeftovers() {
 	queue, ok := l.system.(systems.WorkQueue)
-	if !ok || queue.RemovalTime() == 0 {
+	if !ok || queue.RemovalTime() == 0 || l.Plan.Target.Undeclared {
 		return
 	}
 	nodes, topic := l.members(""), l.Plan.Workload.Topic

@@ -1,91 +1,114 @@
 package driver
 
 import (
-	"fmt"
-	"io/fs"
-	"os"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"pestle/history"
+	"pestle/history/stream"
 	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/systems"
 )
 
+// This file tells the state machine what the checker is certain of, and collects the evidence of
+// brokers that have not come back.
+
 const (
-	overdueEvery = time.Second // interval at which Options.Overdue is asked about the starting brokers
-	// overdueGrace is how much longer a run waits for a broker that has missed its deadline. It
-	// tells a slow start from one that never ends.
-	overdueGrace = 20 * time.Second
+	askEvery = time.Second // interval at which the checker is asked
+	// downWithin is the time for each question to brokers that are down. The run is about to end.
+	downWithin = 5 * time.Second
 )
 
-// lateness tracks the starting brokers that have missed their deadline.
+// lateness is what the driver knows about brokers that are late.
 type lateness struct {
 	askedAt time.Time
-	since   map[string]time.Time // when each of them was first found overdue, or last seen to catch up
-	stored  map[string]int64     // the most bytes that each of them has been seen to store
+	wasDown bool // the latest answer of Options.Down
+
+	responding      []string // the starting brokers that responded when they were last asked
+	respondingUntil int64    // until then, that answer stands for further brokers that are given up
 }
 
-// giveUpOverdue tells the state machine to stop waiting for the brokers that have been overdue
-// for overdueGrace. The run has failed by then, and its own timeout takes minutes. A broker whose
-// data still grows is catching up, and gets all of that time.
-func (l *runner) giveUpOverdue(now time.Time) {
-	if l.Overdue == nil || now.Sub(l.late.askedAt) < overdueEvery {
+// askChecker picks up the violations that have become certain. The state machine learns of those that
+// make it wait less.
+func (l *runner) askChecker(now time.Time) {
+	if l.Overdue == nil || now.Sub(l.late.askedAt) < askEvery {
 		return
 	}
+	l.late.askedAt = now
 	if l.Broken != nil && l.Broken() {
 		l.enqueue(run.Event{Kind: run.Broken})
 	}
-	before := l.late
-	l.late = lateness{askedAt: now, since: map[string]time.Time{}, stored: map[string]int64{}}
 	for _, n := range l.nodes {
-		if l.probing[n.Name] == nil || !l.Overdue(n.Name) {
-			continue
-		}
-		since, known := before.since[n.Name]
-		l.late.stored[n.Name] = max(before.stored[n.Name], l.storedBytes(n))
-		if !known || l.late.stored[n.Name] > before.stored[n.Name] {
-			since = now
-		}
-		if l.late.since[n.Name] = since; now.Sub(since) >= overdueGrace {
+		if l.probing[n.Name] != nil && l.Overdue(n.Name) {
 			l.enqueue(run.Event{Kind: run.Overdue, Process: n.Name})
 		}
 	}
-}
-
-// storedBytes returns the size of a broker's data, as far as the harness can see it.
-func (l *runner) storedBytes(n systems.Node) (size int64) {
-	if len(l.activeFaults) > 0 { // a disk fault could block the reading
-		return 0
+	isDown := l.Down != nil && l.Down()
+	if isDown {
+		l.enqueue(run.Event{Kind: run.Down})
+	} else if l.late.wasDown {
+		l.enqueue(run.Event{Kind: run.NotDown})
 	}
-	ctx, cancel := wait.WithTimeout(l.ctx, overdueEvery)
-	defer cancel()
-	dir := fmt.Sprintf("/proc/%d/root%s", l.Host.Pid(ctx, n.Name), l.dataDir(n)) // it may be a mount that only the broker sees
-	if _, err := os.Stat(dir); err != nil {
-		dir = l.dataDir(n)
-	}
-	_ = fs.WalkDir(os.DirFS(dir), ".", func(_ string, entry fs.DirEntry, err error) error { // files come and go
-		if err == nil && entry.Type().IsRegular() {
-			if info, err := entry.Info(); err == nil {
-				size += info.Size()
-			}
-		}
-		return ctx.Err()
-	})
-	return size
+	l.late.wasDown = isDown
+	l.pickUpCertain()
 }
 
 // describeAbsence completes the text of a history.NoteAbsent. It says whether a broker that is not
 // ready responds, because that tells a refusal to serve from a hang.
 func (l *runner) describeAbsence(e history.Event) string {
-	if n := l.node(e.Target); n.Name != "" && l.probing[n.Name] != nil {
-		ctx, cancel := wait.WithTimeout(l.ctx, findWithin)
-		defer cancel()
-		if wait.Port(n.TCP)(ctx) == nil && !strings.HasPrefix(l.system.Version(ctx, n), "unknown") {
-			e.Text = history.AbsentButResponds + e.Text
-		}
+	if l.probing[e.Target] != nil && slices.Contains(l.respondingBrokers(), e.Target) {
+		e.Text = history.AbsentButResponds + e.Text
 	}
 	words, _ := l.Host.LastWords(e.Target)
 	return e.Text + "; its log ends: " + words
+}
+
+// respondingBrokers returns the starting brokers that respond. It asks all at once, because they may
+// be given up together, and each that hangs takes the whole timeout.
+func (l *runner) respondingBrokers() []string {
+	if stream.Now() < l.late.respondingUntil {
+		return l.late.responding
+	}
+	ctx, cancel := wait.WithTimeout(l.ctx, findWithin)
+	defer cancel()
+	names := make([]string, len(l.nodes))
+	var all sync.WaitGroup
+	for i, n := range l.nodes {
+		if l.probing[n.Name] == nil {
+			continue
+		}
+		all.Go(func() {
+			if wait.Port(n.TCP)(ctx) == nil && !strings.HasPrefix(l.system.Version(ctx, n), "unknown") {
+				names[i] = n.Name
+			}
+		})
+	}
+	all.Wait()
+	l.late.responding, l.late.respondingUntil = names, stream.Now()+int64(2*inspectAbsentWithin)
+	return names
+}
+
+// collectLastEvidence records why brokers that run do not serve: a topic or channel that is gone, and
+// their own view. It blocks the run. A broker that was given up has been inspected then.
+func (l *runner) collectLastEvidence() {
+	if stream.Now() < l.inspections.absentUntil {
+		return
+	}
+	if inventory, ok := l.system.(systems.Inventory); ok && l.allAnswer(inventory) {
+		l.noteVanished()
+	}
+	ctx, cancel := wait.WithTimeout(l.ctx, downWithin)
+	defer cancel()
+	l.saveSnapshot(l.snapshot(ctx, l.cluster.Members(), l.inspection(false), "when the brokers had not served again"))
+}
+
+// allAnswer reports whether each broker says if it has the topic.
+func (l *runner) allAnswer(inventory systems.Inventory) bool {
+	return !slices.ContainsFunc(l.members(""), func(n systems.Node) bool {
+		_, err := l.missing(inventory, n, "")
+		return err != nil
+	})
 }

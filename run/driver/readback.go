@@ -6,6 +6,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/wait"
+	"pestle/run"
 	"pestle/systems"
 	"pestle/workload"
 )
@@ -25,18 +26,14 @@ func (l *runner) declareRetention() error {
 }
 
 // readBack records the messages that the topic still holds, or that it could not be read.
-// It applies only to work queues and to systems that retain consumed messages. It blocks the
+// It applies only to systems that retain consumed messages. It blocks the
 // run, which is harmless because the producers have finished.
-func (l *runner) readBack() {
-	if l.Plan.Target.Undeclared {
-		return
-	}
-	l.noteLeftovers()
+func (l *runner) readBack(within time.Duration) {
 	keeper, keeps := l.system.(systems.Keeper)
-	if !keeps {
+	if !keeps || l.Plan.Target.Undeclared {
 		return
 	}
-	ctx, cancel := wait.WithTimeout(l.ctx, readBackWithin)
+	ctx, cancel := wait.WithTimeout(l.ctx, within)
 	defer cancel()
 	note := func(e history.Event) {
 		e.Ev, e.Topic = history.Note, l.Plan.Workload.Topic
@@ -63,4 +60,26 @@ func (l *runner) readBack() {
 		}
 		wait.Sleep(l.ctx, time.Second) // leadership may be changing
 	}
+}
+
+// seekLoss reads the topic during the drain, and tells the state machine if it lacks a message. The
+// history gets only the read that follows the drain.
+func (l *runner) seekLoss(nodes []systems.Node) {
+	keeper, keeps := l.system.(systems.Keeper)
+	if !keeps || l.WouldMiss == nil || l.Plan.Target.Undeclared {
+		return
+	}
+	ctx, cancel := wait.WithTimeout(l.ctx, readBackWithin)
+	defer cancel()
+	topic, ids := l.Plan.Workload.Topic, map[string]bool{}
+	for try := 1; keeper.Kept(ctx, nodes, topic, func(id, _ string) { ids[id] = true }) != nil; try++ {
+		if try == readBackTries || !wait.Sleep(ctx, time.Second) {
+			return
+		}
+	}
+	l.post(func() {
+		if l.WouldMiss(topic, ids) {
+			l.enqueue(run.Event{Kind: run.LossFound, Text: checker.BacklogNotAwaited})
+		}
+	})
 }

@@ -73,10 +73,8 @@ func (l *runner) markLogs(nodes []systems.Node) {
 func (l *runner) logOf(n systems.Node) string { return rundir.Log(l.Dir, n.Name) }
 
 // noteVanished records, after the drain, the topic or channels that no longer exist,
-// preceded by the log lines that may explain the loss. Then it records the brokers' own
-// view. It blocks the run.
+// preceded by the log lines that may explain the loss. It blocks the run.
 func (l *runner) noteVanished() {
-	defer l.inspectAtEnd()
 	inventory, ok := l.system.(systems.Inventory)
 	if !ok {
 		return
