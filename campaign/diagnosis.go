@@ -22,6 +22,9 @@ func keepRecordedDiagnosis(run *reports.Run, file reports.VerdictFile) {
 	if run.Diagnosis != nil {
 		run.Diagnosis.Sentence = cmp.Or(file.Diagnosis, run.Diagnosis.Sentence)
 	}
+	if file.Explanations != nil {
+		run.Explanations = file.Explanations
+	}
 	if file.KnownBugs == nil {
 		return
 	}

@@ -99,6 +99,9 @@ func failureCause(run Run, verdict checker.Verdict) string {
 	if d := run.Diagnosis; d != nil {
 		text += labelled("", d.Sentence)
 	}
+	if x := run.mainExplanation(verdict); x.SuspectText() != "" {
+		text += labelled(x.SuspectLabel(), x.SuspectText())
+	}
 	if small != nil && run.Simulation == nil {
 		text += labelled("", "In simulation the same plan fails differently: "+small.Story.What)
 	}
@@ -122,16 +125,32 @@ func nextAfterFailure(dir string, run Run, verdict checker.Verdict) string {
 		return simulatedReplay(dir)
 	case v.Trial != "", run.FileTrial != nil:
 		return page.ReplayCommand(dir)
-	case v.Topic != "":
+	case run.episodeCommand(dir, verdict) != "":
+		return run.episodeCommand(dir, verdict)
+	case v.Topic != "" && !run.isNarrowed():
 		return page.ReplayCommand(dir) + " --only " + format.Quoted(v.Topic) + " --times 3"
 	case len(run.Remedies) > 0: // the cause is known, so try the remedy
 		return run.Command
-	case !worlds.IsSimulated(run.World):
+	case !worlds.IsSimulated(run.World) && run.isNarrowed() && run.Application == nil: // such a replay may count as shrunk
+		return shrinkCommand(dir)
+	case !worlds.IsSimulated(run.World) && (run.Shrunk || run.Application != nil):
 		return page.ReplayCommand(dir) + " --times 10"
 	case !run.Shrunk:
-		return "pestle shrink " + format.QuotedPath(dir)
+		return shrinkCommand(dir)
 	case v.ID != "" && !isSideMessage(v.ID):
 		return page.ReplayCommand(dir) + " --message " + format.Quoted(v.ID)
 	}
 	return page.ReplayCommand(dir) + " --log debug"
 }
+
+// episodeCommand returns the command that replays only the suspected episode of a run with real
+// processes or containers, or "" if that would not make the run smaller.
+func (r Run) episodeCommand(dir string, verdict checker.Verdict) string {
+	if worlds.IsSimulated(r.World) || r.VM != nil || r.Shrunk || r.isNarrowed() || len(r.Episodes) < 2 {
+		return ""
+	}
+	return r.mainExplanation(verdict).EpisodeCommand(dir)
+}
+
+// isNarrowed reports whether the run is a replay of a part of another.
+func (r Run) isNarrowed() bool { return strings.Contains(r.Command, " --only ") }

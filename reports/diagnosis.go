@@ -25,78 +25,136 @@ type Diagnosis struct {
 	Operations []string // the broker's last file operations up to the fault; see FileTrial.Before
 }
 
-// Explain sets the run's Diagnosis, Calls and FileTrial. The function walk reads the run's history, and
-// is called only if a real broker failed or was swept. A history that cannot be read gives no diagnosis.
+// Explain sets the run's Diagnosis, Explanations, Calls and FileTrial. The function walk reads the run's
+// history, and is called only if the run failed or was swept. A history that cannot be read explains
+// nothing. A simulated run has no diagnosis, and has explanations only if its plan has episodes.
 func (r *Run) Explain(plan scenarios.Plan, verdict checker.Verdict, walk func(func(*history.Event) error) error) {
 	r.Calls = describeCalls(plan)
-	slug, v, failed := Subject(verdict)
+	slug, _, failed := Subject(verdict)
 	r.FileTrial = readFileTrial(plan, failed, walk)
-	if !failed || worlds.IsSimulated(r.World) || plan.Target.Kind == "" || v.Headline != "" || aboutApplication(slug) || r.Client.MayExplain(slug) {
+	simulated := worlds.IsSimulated(r.World)
+	if !failed || simulated && len(plan.Episodes) == 0 || plan.Target.Kind == "" || aboutApplication(slug) {
 		return
 	}
-	at := slices.IndexFunc(verdict.Properties, func(p checker.Property) bool { return p.Slug == slug })
-	f := brokerFailure{target: plan.Target, property: verdict.Properties[at], first: v, trial: r.FileTrial}
-	for _, p := range verdict.Properties { // a broker that is down explains a lack of progress
-		if p.Slug == checker.ComesBack && len(p.Violations) > 0 && f.property.Class == checker.Liveness && slug != checker.ComesBack {
-			f.property, f.first = p, p.Violations[0]
+	seen := &runEvents{plan: plan}
+	if seen.read(walk, r.Calls) != nil {
+		return
+	}
+	r.Explanations = nil
+	for i, v := range examplesOfHarms(verdict) {
+		f := seen.failure(underlying(verdict, v))
+		x := Explanation{Property: v.property.Slug, Code: v.Code}
+		var d *Diagnosis
+		switch {
+		case simulated, r.Client.MayExplain(v.property.Slug):
+		case v.Headline != "":
+			x.Headline = r.Application.sentence(v.Violation)
+		default:
+			d = f.diagnose(r.FileTrial)
+			x.Headline, x.Hints = d.Sentence, d.Remedies
 		}
-	}
-	if f.read(walk, r.Calls) == nil {
-		r.Diagnosis = f.diagnose()
+		if i == 0 {
+			r.Diagnosis = d
+		}
+		if r.FileTrial != nil || plan.Standard != nil { // the trial's fault is the cause
+			return
+		}
+		if i == 0 {
+			r.blamed = f.blamedFaults()
+		}
+		f.nameSuspects(&x)
+		x.HazardFailures = f.failedHazards(verdict.Hazards, x.Others)
+		r.Explanations = append(r.Explanations, x)
 	}
 }
 
-// brokerFailure is the main violation of a run, with the events that bear on it.
-type brokerFailure struct {
-	target   target.Target
-	property checker.Property
-	first    checker.Violation
-	trial    *FileTrial
-
-	faults []effectiveFault // those that took effect before the violation
-	lives  []history.Event  // the notes about the starts and ends of brokers
-	quoted trail            // the message of the violation, if it has one
+// underlying returns the violation that explains v: a broker that is down explains a lack of progress.
+func underlying(verdict checker.Verdict, v examined) examined {
+	down := slices.IndexFunc(verdict.Properties, func(p checker.Property) bool { return p.Slug == checker.ComesBack && len(p.Violations) > 0 })
+	if down < 0 || v.property.Slug == checker.ComesBack || v.property.Class != checker.Liveness {
+		return v
+	}
+	return examined{verdict.Properties[down], verdict.Properties[down].Violations[0]}
 }
 
-func (f *brokerFailure) read(walk func(func(*history.Event) error) error, calls map[int]string) error {
-	f.quoted = trail{Violation: f.first}
+// runEvents is what the explanations need of a history.
+type runEvents struct {
+	plan      scenarios.Plan
+	origin    int64
+	effective []effectiveFault
+	lives     []history.Event // the notes about the starts and ends of brokers
+	watch     SuspectWatch
+}
+
+func (r *runEvents) read(walk func(func(*history.Event) error) error, calls map[int]string) error {
 	lives := []string{history.NoteReady, history.NoteRestarted, history.NoteExited, history.NoteCrashed, history.NoteAbsent, filepoint.NoteNoStart, filepoint.NoteRefuses}
 	var edges []history.Event
+	begun := false
 	err := walk(func(e *history.Event) error {
-		f.quoted.observe(e)
+		if !begun {
+			begun, r.origin = true, e.T
+		}
+		r.watch.Observe(e)
 		switch {
 		case e.Ev == history.Fault:
 			edges = append(edges, *e)
 		case e.Ev == history.Note && slices.Contains(lives, e.What):
-			f.lives = append(f.lives, *e)
+			r.lives = append(r.lives, *e)
 		}
 		return nil
 	})
-	f.faults = slices.DeleteFunc(effectiveFaults(edges, calls), func(x effectiveFault) bool { return x.from > f.first.T })
+	r.effective = effectiveFaults(edges, calls)
 	return err
 }
 
-func (f *brokerFailure) diagnose() *Diagnosis {
+// brokerFailure is one violation of a run, with the events that bear on it.
+type brokerFailure struct {
+	*runEvents
+	slug   string
+	first  checker.Violation
+	listed []checker.Violation // those of the same property that the verdict lists
+
+	faults   []effectiveFault // those that took effect before the violation
+	suspects []Suspect
+}
+
+func (r *runEvents) failure(v examined) *brokerFailure {
+	suspects := r.watch.Of(v.property.Slug, v.Violation, r.plan.Faults)
+	return &brokerFailure{
+		runEvents: r, slug: v.property.Slug, first: v.Violation, listed: v.property.Violations,
+		suspects: r.watch.Narrow(suspects, v.property, r.plan.Faults),
+		faults:   slices.DeleteFunc(slices.Clone(r.effective), func(x effectiveFault) bool { return x.from > v.T }),
+	}
+}
+
+// blamedFaults returns the numbers of the faults of the most likely suspects.
+func (f *brokerFailure) blamedFaults() (refs []int) {
+	for _, s := range f.suspects[:min(len(f.suspects), few)] {
+		for _, x := range f.faultsOf(s) {
+			refs = append(refs, x.ref)
+		}
+	}
+	return refs
+}
+
+// diagnose words the failure. trial may be nil.
+func (f *brokerFailure) diagnose(trial *FileTrial) *Diagnosis {
 	d := &Diagnosis{}
-	who, harm := f.target.Product(), f.harm()
-	var suspects []effectiveFault
-	switch f.property.Slug {
+	who, harm := f.plan.Target.Product(), harmOf(f.slug, f.first.Code)
+	switch f.slug {
 	case checker.ComesBack:
 		d.Broker, _, _ = strings.Cut(f.first.Detail, " ")
 		life := f.lastLifeOf(d.Broker)
-		harm, suspects = life.harm(f.first), f.faultsOn(d.Broker, life)
+		harm = life.harm(f.first)
 		_, d.Log = cutLog(life.end.Text)
-		if f.target.Size() > 1 {
+		if f.plan.Target.Size() > 1 {
 			who = "One " + who + " broker"
 		}
 	case checker.NoDataLoss, checker.LastValue:
-		suspects, d.Remedies = f.threats(), f.target.LossySettings(f.outage())
+		d.Remedies = f.plan.Target.LossySettings(f.outage())
 	}
-	if len(suspects) == 0 && !f.tracesMessage() {
-		suspects = f.faults
-	}
-	d.Sentence = who + " " + harm + " " + f.circumstances(suspects) + "."
-	f.trial.blame(d, who, harm)
+	d.Sentence = who + " " + harm + " " + f.circumstances() + "."
+	trial.blame(d, who, harm)
 	return d
 }
 
@@ -118,20 +176,19 @@ var harms = map[string]string{
 	checker.Drain + "/finished-message-kept":                 "keeps finished messages in a work queue",
 	checker.AckFinality:                                      "delivers a finished message again",
 	checker.ConfirmedFinish:                                  "delivers a finished message again",
+	checker.Refusals:                                         "refuses or drops clients when it should be available",
 	checker.AdminCalls:                                       "does not carry out an administrative call",
 	checker.PositionConsistency:                              "contradicts itself about the position of a message",
 	checker.LastValue:                                        "does not keep the last value of a key",
 }
 
-func (f *brokerFailure) harm() string {
-	slug := f.property.Slug
-	return cmp.Or(harms[slug+"/"+f.first.Code], harms[slug], "violates "+slug)
+func harmOf(slug, code string) string {
+	return cmp.Or(harms[slug+"/"+code], harms[slug], "violates "+slug)
 }
 
 // life is what became of a broker since it was last ready before a violation.
 type life struct {
-	readyAt     int64
-	restartedAt int64         // when it was first started again after readyAt; 0 if it was not
+	restartedAt int64         // when it was first started again after that; 0 if it was not
 	end         history.Event // the first note of an exit, a crash or an absence; the zero Event if there is none
 	recovered   bool          // it became ready after the violation, without such a note
 }
@@ -141,7 +198,7 @@ func (f *brokerFailure) lastLifeOf(broker string) (l life) {
 		switch {
 		case e.Target != broker:
 		case e.What == history.NoteReady && e.T <= f.first.T:
-			l = life{readyAt: e.T}
+			l = life{}
 		case e.What == history.NoteReady:
 			l.recovered = true
 			return l
@@ -189,51 +246,6 @@ func (l life) harm(v checker.Violation) string {
 	return "stops responding"
 }
 
-// faultsOn returns the faults that affected a broker since it was last ready. If it failed to
-// start again, a fault that had ended before it went down counts only if it can leave a trace.
-func (f *brokerFailure) faultsOn(broker string, l life) []effectiveFault {
-	return slices.DeleteFunc(slices.Clone(f.faults), func(x effectiveFault) bool {
-		spec, _ := faults.Find(faults.Kind(x.kind))
-		lasting := x.threatensData() || spec.Class == faults.OfMedia || slices.Contains([]faults.Kind{faults.FsyncError, faults.DiskWriteShort, faults.Command}, spec.Kind)
-		since := l.readyAt
-		if !lasting {
-			since = max(since, l.restartedAt)
-		}
-		return !slices.Contains(x.processes(), broker) || x.to != 0 && x.to < since
-	})
-}
-
-// tracesMessage reports whether the violation is the loss of a message whose ack the history has.
-func (f *brokerFailure) tracesMessage() bool {
-	return f.property.Slug == checker.NoDataLoss && f.quoted.ackedAt > 0
-}
-
-// threats returns the faults that may have destroyed data. If the violation quotes a message, only
-// the faults count that were active while it was lost: those that threaten data, or else those that
-// hit a broker. If there was neither, an earlier fault may have left the cluster broken.
-func (f *brokerFailure) threats() []effectiveFault {
-	where := func(is func(effectiveFault) bool) []effectiveFault {
-		return slices.DeleteFunc(slices.Clone(f.faults), func(x effectiveFault) bool { return !is(x) })
-	}
-	if !f.tracesMessage() {
-		return where(func(x effectiveFault) bool { return x.threatensData() })
-	}
-	from, to := f.quoted.window()
-	began := func(x effectiveFault) bool { return x.from <= to }
-	active := func(x effectiveFault) bool { return began(x) && (x.to == 0 || x.to >= from) }
-	hitsBroker := func(x effectiveFault) bool { return slices.ContainsFunc(x.processes(), isBroker) }
-	for _, is := range []func(effectiveFault) bool{
-		func(x effectiveFault) bool { return active(x) && x.threatensData() },
-		func(x effectiveFault) bool { return active(x) && hitsBroker(x) },
-		func(x effectiveFault) bool { return began(x) && hitsBroker(x) },
-	} {
-		if list := where(is); len(list) > 0 {
-			return list
-		}
-	}
-	return where(began)
-}
-
 func isBroker(process string) bool {
 	role, _ := faults.RoleOf(process)
 	return role == faults.Broker
@@ -257,34 +269,50 @@ func (f *brokerFailure) outage() (worst target.Outage) {
 				}
 			}
 		}
-		if len(dark) >= f.target.Size() {
+		if len(dark) >= f.plan.Target.Size() {
 			worst = target.Blackout
 		}
 	}
 	return worst
 }
 
+// namedFaults returns the faults that the headline names, in their order: that of each suspect. If the
+// only suspect is an episode, they include whatever else broke a broker in it.
+func (f *brokerFailure) namedFaults() []effectiveFault {
+	list := f.faults
+	if len(f.suspects) == 1 {
+		list = f.faultsOf(f.suspects[0])
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(x effectiveFault) bool {
+		isSuspect := slices.ContainsFunc(f.suspects, func(s Suspect) bool { return s.Fault == x.ref })
+		assists := len(f.suspects) == 1 && x.hitsBroker() && len(f.hazardsOfFault(&x)) > 0
+		return !isSuspect && !assists
+	})
+}
+
 // circumstances returns a phrase such as "after a power loss". It names the suspects.
-// If there are too many to tell which mattered, it only counts them.
-func (f *brokerFailure) circumstances(suspects []effectiveFault) string {
+// If there are too many kinds of them, it names only the most likely one.
+func (f *brokerFailure) circumstances() string {
 	var names []string
-	for _, x := range suspects {
+	for _, x := range f.namedFaults() {
 		if !slices.Contains(names, x.indefiniteName()) {
 			names = append(names, x.indefiniteName())
 		}
 	}
 	last := len(names) - 1
 	switch {
+	case len(names) == 0 && len(f.faults) > 0 && f.slug == checker.Drain:
+		return "although no fault hit the oldest message in it"
 	case len(names) == 0 && len(f.faults) > 0:
 		return "before any fault"
 	case len(names) == 0:
 		return "without any fault"
 	case len(names) == 1:
 		return "after " + names[0]
-	case len(names) <= few:
+	case len(names) <= few, len(f.suspects) == 1:
 		return "after " + strings.Join(names[:last], ", ") + " and " + names[last]
 	}
-	return "after " + format.Counted(int64(len(suspects)), "fault") + ", the last of them " + suspects[len(suspects)-1].indefiniteName()
+	return "after one of " + format.Counted(int64(len(f.suspects)), "fault") + ", most likely " + f.fault(f.suspects[0].Fault).indefiniteName()
 }
 
 // sentence returns the Sentence, or "" if there is no diagnosis.

@@ -56,14 +56,21 @@ func (c *brokerCase) fails(slug string, violations ...checker.Violation) (Run, c
 	verdict := checker.Verdict{Status: checker.Fail, Properties: []checker.Property{
 		{Slug: slug, Required: true, Status: checker.Fail, Total: int64(len(violations)), Violations: violations},
 	}}
-	run := Run{World: "process"}
-	run.Explain(c.plan, verdict, func(observe func(*history.Event) error) error {
-		for i := range c.events {
-			_ = observe(&c.events[i])
+	if len(c.plan.Episodes) > 0 {
+		for _, name := range []string{checker.HazardNodeCrash, checker.HazardPowerLoss, checker.HazardGracefulStop} {
+			verdict.Hazards = append(verdict.Hazards, checker.Hazard{Name: name, Tested: true, Count: 1})
 		}
-		return nil
-	})
+	}
+	run := Run{World: "process"}
+	run.Explain(c.plan, verdict, c.walk)
 	return run, verdict
+}
+
+func (c *brokerCase) walk(observe func(*history.Event) error) error {
+	for i := range c.events {
+		_ = observe(&c.events[i])
+	}
+	return nil
 }
 
 const badFile = "exit status 1; its log ends: 17 * loading | 17 # Bad file format reading the <append> only file"
@@ -94,12 +101,18 @@ func TestTheDiagnosisNamesTheHarmAndTheFault(t *testing.T) {
 		},
 		"Redis crashes without any fault.": {redis().note(5, history.NoteCrashed, "signal"), checker.ComesBack, down(5, "broker-crashed")},
 		"Redis loses acknowledged messages after a kill and a power loss.": {
+			redis().outage(1, faults.Stop).ack(3, "producer-1-1").outage(4, faults.Kill).ack(9, "producer-1-2").outage(10, faults.PowerLoss), checker.NoDataLoss, lost[:1],
+		},
+		"Redis loses acknowledged messages after a power loss.": { // only that can have lost the second message
 			redis().outage(1, faults.Stop).ack(3, "producer-1-1").outage(4, faults.Kill).ack(9, "producer-1-2").outage(10, faults.PowerLoss), checker.NoDataLoss, lost,
 		},
 		`NATS loses acknowledged messages after the administrative call update-consumer {"max_deliver": 1}.`: {
 			newBrokerCase("nats", nil).ack(2, "producer-1-1").fault(3, faults.Fault{Kind: faults.Admin, Action: "update-consumer", Argument: `{"max_deliver": 1}`}), checker.NoDataLoss, lost,
 		},
-		"Redis does not deliver its backlog after 4 faults, the last of them packet loss.": {
+		"Redis loses acknowledged messages after one of 4 faults, most likely a kill.": {
+			redis().ack(1, "producer-1-1").outage(2, faults.Kill).outage(4, faults.Stop).outage(6, faults.Wipe).outage(8, faults.PowerLoss), checker.NoDataLoss, lost[:1],
+		},
+		"Redis does not deliver its backlog after packet loss.": {
 			redis().outage(2, faults.Kill).outage(4, faults.Stop).fault(6, faults.Fault{Kind: faults.Pause}).fault(8, faults.Fault{Kind: faults.Loss}).outage(50, faults.PowerLoss),
 			checker.Drain, down(40, "backlog-not-drained"),
 		},

@@ -156,6 +156,9 @@ func describeNote(e *history.Event) string {
 	case history.NoteLeftOver:
 		return "still in the work queue after the drain, position " + e.Pos
 	case history.NoteReplicaHas:
+		if e.Channel != "" {
+			return "found on the replica of channel " + e.Channel + " on " + e.Target
+		}
 		return "found on the replica of " + e.Target
 	case history.NoteKept:
 		return "found when the topic was read back, position " + e.Pos

@@ -12,9 +12,11 @@ import (
 )
 
 // addFault adds timeline steps for the start and end of a fault. Unless the all flag is
-// set, it skips a fault that was not active while a message was in flight.
+// set, it skips a fault that is no suspect, and was not active while a message was in flight.
 func (t *storyBuilder) addFault(f *effectiveFault, all bool) {
-	if !all && !t.overlapsMessages(f) || t.relevance.ignoresFault(f) {
+	isSuspect := slices.Contains(t.relevance.blamed, f.ref)
+	bearsOnIt := all || !t.relevance.onlyBlamed && t.overlapsMessages(f)
+	if !isSuspect && (!bearsOnIt || t.relevance.ignoresFault(f)) {
 		return
 	}
 	t.steps = append(t.steps, f.beginning())
@@ -25,7 +27,7 @@ func (t *storyBuilder) addFault(f *effectiveFault, all bool) {
 
 // laterThreats returns the faults that may have destroyed a message after it was last seen.
 // A loss is detected only at the end of a run, so there can be many. The first of each kind
-// stands for the others.
+// stands for the others. They stand in for the suspects of a run that has no explanations.
 func (t *storyBuilder) laterThreats(effective []effectiveFault) (list []Step) {
 	var firsts []effectiveFault
 	counts := map[string]int{}
@@ -75,6 +77,8 @@ type effectiveFault struct {
 	from, to int64  // to is 0 if the fault never ended
 	links    [][2]string
 	forGood  bool // it killed a consumer that never started again
+
+	undoesDirectories bool // it is a power loss that can undo changes of directories
 }
 
 // effectiveFaults returns the faults that took effect, in order.
@@ -100,6 +104,7 @@ func effectiveFaults(events []history.Event, calls map[int]string) (list []effec
 			if faults.Kind(e.What) == faults.Stop {
 				list[at].signal = e.Text
 			}
+			list[at].undoesDirectories = e.Text == history.UndoesDirectories
 			list[at].links = append(list[at].links, [2]string{e.Target, e.Peer})
 		}
 	}
@@ -144,6 +149,8 @@ func (f *effectiveFault) threatensData() bool {
 	role, _ := faults.RoleOf(f.links[0][0])
 	return role == faults.Broker && (spec.Ends || spec.Loses() || faults.IsOperation(spec.Kind))
 }
+
+func (f *effectiveFault) hitsBroker() bool { return slices.ContainsFunc(f.processes(), isBroker) }
 
 func (f *effectiveFault) processes() (list []string) {
 	for _, l := range f.links {

@@ -46,7 +46,7 @@ type group struct {
 
 // idPattern matches message IDs in a violation's description. For an ordering violation,
 // only the description names the second message.
-var idPattern = regexp.MustCompile(`producer-[0-9]+-[0-9]+`)
+var idPattern = regexp.MustCompile(`(producer|side)-[0-9]+-[0-9]+`)
 
 // newFindings selects the violations to show, spread evenly over the properties, and builds
 // the event log of each.

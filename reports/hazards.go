@@ -16,11 +16,23 @@ import (
 // template "hazards".
 type Hazards []checker.Hazard
 
+// HazardResults is a list of hazards, with those under which a broker failed.
+type HazardResults struct {
+	Hazards  Hazards
+	Failures HazardFailures
+}
+
 // Tested returns the names of the tested hazards as one phrase, or "none".
-func (list Hazards) Tested() string {
+func (list Hazards) Tested() string { return HazardResults{Hazards: list}.Tested() }
+
+// Tested returns the names of the hazards that were tested, or under which a broker failed, as one
+// phrase, or "none".
+func (r HazardResults) Tested() string {
 	var names []string
-	for _, h := range list {
-		switch {
+	for _, h := range r.Hazards {
+		switch word := r.Failures.word(h.Name); {
+		case word != "":
+			names = append(names, h.Name+" ("+word+")")
 		case !h.Tested:
 		case h.Name == checker.HazardLongOutage:
 			names = append(names, h.Name+" ("+describeUnserved(h)+")")
@@ -32,6 +44,11 @@ func (list Hazards) Tested() string {
 		return "none"
 	}
 	return strings.Join(names, ", ")
+}
+
+// Others returns the hazards that Tested does not name.
+func (r HazardResults) Others() Hazards {
+	return slices.DeleteFunc(slices.Clone(r.Hazards), func(h checker.Hazard) bool { return h.Tested || r.Failures.word(h.Name) != "" })
 }
 
 func describeUnserved(h checker.Hazard) string { return "no ack for " + format.Span(h.Unserved) }
@@ -83,6 +100,8 @@ type HazardRow struct {
 	Tested bool
 	Result string // how often it was tested, or that it was not
 	Limit  string // see checker.Hazard.Limit
+
+	Failed, Suspected bool // see HazardFailures
 }
 
 // Rows returns the rows of a page's table.
@@ -96,6 +115,18 @@ func (list Hazards) Rows() (rows []HazardRow) {
 			row.Result += ", " + describeUnserved(h)
 		}
 		rows = append(rows, row)
+	}
+	return rows
+}
+
+// Rows returns the rows of a page's table.
+func (r HazardResults) Rows() []HazardRow {
+	rows := r.Hazards.Rows()
+	for i := range rows {
+		row := &rows[i]
+		row.Failed = slices.Contains(r.Failures.Failed, row.Name)
+		row.Suspected = slices.Contains(r.Failures.Suspected, row.Name)
+		row.Result = cmp.Or(r.Failures.word(row.Name), row.Result)
 	}
 	return rows
 }
@@ -124,8 +155,16 @@ func (s *summary) hazards() string {
 	if len(list) == 0 || s.run.Outcome(s.verdict) == HarnessError {
 		return ""
 	}
-	text := labelled("hazards", list.Tested())
-	if untested := list.Untested(); untested != "" {
+	results := s.run.hazardResults(s.verdict)
+	if s.failedBeforeTheCheckForLoss() {
+		const why = "the run failed before it could check for lost messages"
+		if len(results.Others()) == len(list) {
+			return labelled("hazards", "undecided, because "+why)
+		}
+		return labelled("hazards", results.Tested()+"; the others are undecided, because "+why)
+	}
+	text := labelled("hazards", results.Tested())
+	if untested := results.Others().Untested(); untested != "" {
 		text += labelled("not tested", untested)
 	}
 	unasked := func(h checker.Hazard) bool { return h == checker.Hazard{Name: checker.HazardReplicaRead} }
@@ -133,4 +172,11 @@ func (s *summary) hazards() string {
 		text += labelled("hint", "The run has not tested whether every replica stores the backlog. Use --set phases.read_replicas=on.")
 	}
 	return text
+}
+
+// failedBeforeTheCheckForLoss reports whether a failure has kept every hazard from counting as tested.
+func (s *summary) failedBeforeTheCheckForLoss() bool {
+	isTested := func(h checker.Hazard) bool { return h.Tested }
+	isUnchecked := func(p checker.Property) bool { return p.Slug == checker.NoDataLoss && p.Status == checker.Inconclusive }
+	return s.run.Outcome(s.verdict) == Failed && !slices.ContainsFunc(s.verdict.Hazards, isTested) && slices.ContainsFunc(s.verdict.Properties, isUnchecked)
 }

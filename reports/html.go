@@ -60,16 +60,17 @@ type view struct {
 	Remedies []string // for the violation in the headline
 	Further  []string // the remedies for other findings
 	Known    knownView
-	Caveat   string // what a failed run did not test well
-	Warning  string // set if the run passed but most planned faults did not take effect
-	Commands []fact // suggested next commands
+	Blame    *Explanation // of the violation in the headline; may be nil
+	Caveat   string       // what a failed run did not test well
+	Warning  string       // set if the run passed but most planned faults did not take effect
+	Commands []fact       // suggested next commands
 	Tiles    []tile
 
 	Properties    []propertyView
 	NotApplicable []propertyView   // properties that do not apply to this run
 	Excuses       []checker.Excuse // causes that the properties' obligations name
 	Claims        []checker.Claim
-	Hazards       Hazards
+	Hazards       HazardResults
 	Timeline      *timeline // nil when the history is empty
 	Picture       *picture  // nil when there is no violation
 	OwnPicture    *picture  // this run's steps, if Picture has those of a smaller run that was first sought in the simulator; otherwise nil
@@ -114,7 +115,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		Look: page.NewLook(),
 		Run:  run, Outcome: outcome, Word: page.StatusWord(outcome), Glyph: page.Glyph(outcome), Headline: page.Clip(headline(run, verdict)),
 		Tiles:  tiles(x.Totals, events, rows, run.Faults),
-		Claims: verdict.Claims, Hazards: verdict.Hazards, Excuses: usedExcuses(verdict.Properties),
+		Claims: verdict.Claims, Hazards: run.hazardResults(verdict), Excuses: usedExcuses(verdict.Properties),
 		Groups: newFindings(plan, verdict, run.Diagnosis, events, rows),
 		Faults: rows[:min(len(rows), maxFaultRows)], MoreFaults: max(0, len(rows)-maxFaultRows),
 		Facts: facts(run, plan), Episodes: episodeRows(run.Episodes),
@@ -127,6 +128,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	}
 	v.Remedies, v.Further = run.splitRemedies(verdict)
 	v.Known = run.knownView(verdict)
+	v.Blame = run.mainExplanation(verdict)
 	v.Release = page.Clip(run.release())
 	v.Caveat = page.Clip(run.caveat(verdict))
 	if outcome == string(Passed) {
@@ -166,7 +168,10 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		d.removeQuoted(&v)
 	}
 	dir = fromHere(dir)
-	v.Commands = commands(dir, run, found)
+	if command := run.episodeCommand(dir, verdict); command != "" {
+		v.Commands = []fact{{"Replay only the suspected episode", command}}
+	}
+	v.Commands = append(v.Commands, commands(dir, run, found)...)
 	if _, first, _ := Subject(verdict); first.Trial != "" && run.VM == nil {
 		v.Commands = append(v.Commands, fact{"Repeat only this fault", page.ReplayCommand(dir)})
 	}
@@ -207,11 +212,12 @@ func commands(dir string, run Run, found []finding) (list []fact) {
 		list = append(list, fact{"Replay it exactly", page.ReplayCommand(dir)})
 		if len(found) > 0 {
 			list = append(list, fact{"Run a command before the fault or the violation", run.VM.inspectCommand(dir, found[0].t, run.Timeline)},
-				fact{"Find a smaller failing run", "pestle shrink " + format.QuotedPath(dir) + " --cpu 20m"})
+				fact{"Find a smaller failing run", shrinkCommand(dir) + " --cpu 20m"})
 		}
 	}
-	if run.Diagnosis != nil && run.Smallest == nil && run.VM == nil && run.Application == nil && run.FileTrial == nil {
-		list = append(list, fact{"Find a smaller failing run", "pestle shrink " + format.QuotedPath(dir)})
+	isExplained := run.Diagnosis != nil || run.Explanations != nil && !worlds.IsSimulated(run.World)
+	if isExplained && run.Smallest == nil && run.VM == nil && run.Application == nil && run.FileTrial == nil {
+		list = append(list, fact{"Find a smaller failing run", shrinkCommand(dir)})
 	}
 	if run.Smallest != nil || !worlds.IsSimulated(run.World) || len(found) == 0 {
 		return list

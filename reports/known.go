@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -29,6 +30,8 @@ func (r Run) KnownBugOf(property, code string) string {
 type knownView struct {
 	Bugs []known.Bug
 	New  string // a sentence about the other violations; "" if there are none, or the system has no known bugs
+
+	Unlisted string // replaces New in a run that has a diagnosis, where it is no warning
 }
 
 func (r Run) knownView(verdict checker.Verdict) (view knownView) {
@@ -43,8 +46,12 @@ func (r Run) knownView(verdict checker.Verdict) (view knownView) {
 			others = append(others, p.Slug)
 		}
 	}
-	if others != nil && len(r.Remedies) == 0 && (view.Bugs != nil || r.Subject != nil && known.Covers(r.Subject.System)) {
+	isExplained := len(r.Remedies) > 0 || r.Diagnosis != nil && len(r.Diagnosis.Remedies) > 0
+	if others != nil && !isExplained && (view.Bugs != nil || r.Subject != nil && known.Covers(r.Subject.System)) {
 		view.New = "Violations of " + strings.Join(others, ", ") + " match no bug that Pestle recognises."
+	}
+	if view.New != "" && r.Diagnosis != nil { // the report has just explained the failure
+		view.New, view.Unlisted = "", "The list of known bugs has no entry for these violations of "+strings.Join(others, ", ")+"."
 	}
 	return view
 }
@@ -55,8 +62,8 @@ func (s *summary) knownBugs() (text string) {
 	for _, bug := range view.Bugs {
 		text += labelled("known bug", bug.ID+": "+bug.Title) + verbatim("", bug.Link())
 	}
-	if view.New != "" {
-		text += labelled("unmatched", view.New)
+	if sentence := cmp.Or(view.New, view.Unlisted); sentence != "" {
+		text += labelled("unmatched", sentence)
 	}
 	return text
 }

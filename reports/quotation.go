@@ -18,6 +18,10 @@ func cutLog(text string) (words string, log []string) {
 	return words, strings.Split(tail, " | ")
 }
 
+// SplitDetail splits the detail of a violation into its own words, and the lines of a broker's log that
+// it quotes.
+func SplitDetail(detail string) (words string, log []string) { return cutLog(detail) }
+
 // variable matches what differs between two occurrences of one log entry.
 var variable = regexp.MustCompile(`[0-9]+|\s+|…`)
 

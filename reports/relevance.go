@@ -1,6 +1,8 @@
 package reports
 
 import (
+	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -17,6 +19,34 @@ type relevance struct {
 	since  int64           // earlier exits and log entries belong to other faults
 	broker string          // the broker that did not come back; "" for other violations
 	others map[string]bool // the consumers that do not read the violation's channel
+
+	blamed     []int // the faults of the most likely suspects
+	onlyBlamed bool  // the suspects are episodes, so the other faults belong to other episodes
+	until      int64 // later exits and log entries belong to other episodes; 0 if there is no such time
+}
+
+// blame makes the suspects of a run's main violation relevant.
+func (r *relevance) blame(run Run, verdict checker.Verdict, effective []effectiveFault) {
+	x := run.mainExplanation(verdict)
+	if x == nil || len(run.blamed) == 0 {
+		return
+	}
+	r.blamed, r.onlyBlamed = run.blamed, x.Suspects[0].Episode != 0
+	var ends []int64
+	for _, f := range effective {
+		if slices.Contains(r.blamed, f.ref) {
+			r.since = min(r.since, f.from)
+			ends = append(ends, cmp.Or(f.to, math.MaxInt64-around))
+		}
+	}
+	if r.onlyBlamed && x.Property == checker.NoDataLoss && ends != nil { // only a loss is noticed long after its cause
+		r.until = slices.Max(ends) + around
+	}
+}
+
+// ignoresStep reports whether a step tells of a broker's trouble in a later episode.
+func (r relevance) ignoresStep(s Step) bool {
+	return r.until != 0 && s.T > r.until && (s.Code == StepExited || s.Code == StepLogged)
 }
 
 // newRelevance returns what bears on the violation v, whose timeline follows the messages ids.
@@ -83,7 +113,7 @@ func (r relevance) hitsSuspect(f *effectiveFault) bool {
 	if r.broker != "" {
 		return slices.Contains(f.processes(), r.broker)
 	}
-	return slices.ContainsFunc(f.processes(), isBroker)
+	return f.hitsBroker()
 }
 
 // wentDown returns the start of the first fault that ended r.broker after it was last ready. Without
@@ -106,7 +136,7 @@ func (r relevance) wentDown(events []history.Event, effective []effectiveFault, 
 
 // ignoresFault reports whether a fault hit only clients that have no part in the violation.
 func (r relevance) ignoresFault(f *effectiveFault) bool {
-	if slices.ContainsFunc(f.processes(), isBroker) {
+	if f.hitsBroker() {
 		return false
 	}
 	takesPart := func(process string) bool { return !r.others[process] }
@@ -117,4 +147,16 @@ func (r relevance) ignoresFault(f *effectiveFault) bool {
 // there still matters, because it shows that the broker had the message.
 func (r relevance) ignoresAnswer(e *history.Event) bool {
 	return r.others[e.Src] && e.Ev != history.Consume
+}
+
+// isAboutOtherChannel reports whether an event is a note about a finish or a stored copy on a channel
+// that the violation does not concern. If it concerns none, no slow finish matters.
+func isAboutOtherChannel(e *history.Event, channel string) bool {
+	switch e.What {
+	case history.NoteFinishPending, history.NoteFinishTaken:
+		return e.Channel != channel
+	case history.NoteFinishConfirmed, history.NoteReplicaHas, history.NoteStored:
+		return channel != "" && e.Channel != "" && e.Channel != channel
+	}
+	return false
 }

@@ -39,6 +39,9 @@ type Run struct {
 	FileTrial *FileTrial     // nil unless the plan has "faults: files"
 	Calls     map[int]string // the arguments of the administrative calls and commands, by the number of their fault
 
+	Explanations []Explanation // one for each kind of harm, that of the main violation first; see Explain
+	blamed       []int         // the numbers of the faults of the main violation's most likely suspects
+
 	Remedies []string // the settings of a Compose project that may explain a loss, each with its remedy
 
 	BuiltinApplication bool // the application is Pestle's own, so its violations are the target's

@@ -10,6 +10,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/format"
+	"pestle/internal/sidetopic"
 	"pestle/internal/worlds"
 	"pestle/reports/page"
 )
@@ -105,11 +106,12 @@ func Subject(verdict checker.Verdict) (slug string, first checker.Violation, ok 
 }
 
 // Told returns the IDs of the messages that the failure timeline follows: the violating
-// message, plus the second message of an ordering violation. If the violation names no
+// message, plus the second message of an ordering violation or of a reused position. If the violation names no
 // message, Told returns all messages of the run, provided that there are at most three.
 func Told(verdict checker.Verdict, events []history.Event) []string {
 	slug, v, ok := Subject(verdict)
-	if ids := messagesOf(v); (slug == checker.MessageOrdering || slug == checker.EffectOrder) && len(ids) > 1 {
+	comparesTwo := slug == checker.MessageOrdering || slug == checker.EffectOrder || slug == checker.EachTopic
+	if ids := messagesOf(v); comparesTwo && len(ids) > 1 {
 		return ids[:2]
 	}
 	if !ok || v.ID != "" {
@@ -141,6 +143,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	markKillsForGood(effective, events)
 	if len(effective) > few && !t.ofApplication {
 		t.relevance = newRelevance(slug, v, t.ids, events, effective)
+		t.relevance.blame(run, verdict, effective)
 	}
 	if t.relevance.broker != "" {
 		t.culprits = []string{t.relevance.broker}
@@ -152,7 +155,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 		t.addFault(&shown[i], len(effective) <= few)
 	}
 	room := maxSteps
-	if slug == checker.NoDataLoss && len(effective) > few {
+	if slug == checker.NoDataLoss && len(effective) > few && run.Explanations == nil {
 		threats := t.laterThreats(effective)
 		t.steps, room = append(t.steps, threats...), room+len(threats) // They must not displace the send.
 	}
@@ -162,7 +165,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 		what = t.vanished(v, events)
 	}
 	t.addLogSteps(run)
-	t.steps = slices.DeleteFunc(t.steps, func(s Step) bool { return s.T > v.T })
+	t.steps = slices.DeleteFunc(t.steps, func(s Step) bool { return s.T > v.T || t.relevance.ignoresStep(s) })
 	slices.SortStableFunc(t.steps, func(a, b Step) int { return cmp.Compare(a.T, b.T) })
 	s = Story{What: what, IDs: t.ids, Left: max(0, len(t.steps)-room)}
 	s.Steps = append(t.steps[s.Left:], newStep(v.T, StepViolation, t.culprits, "violation: "+v.Detail))
@@ -280,7 +283,7 @@ func (t *storyBuilder) addClientSteps(events []history.Event) {
 		if !slices.Contains(t.ids, e.ID) || e.What == history.NoteSentinel || t.addApplicationStep(e) || t.ofApplication && isBookkeeping {
 			continue
 		}
-		if t.relevance.ignoresAnswer(e) {
+		if t.relevance.ignoresAnswer(e) || isAboutOtherChannel(e, t.channel) {
 			continue
 		}
 		name := t.name(e.ID)
@@ -314,7 +317,11 @@ func (t *storyBuilder) addClientSteps(events []history.Event) {
 		case history.Requeue:
 			t.add(e.T, StepRequeued, e.Src, e.Target, "%s requeues %s", e.Src, name)
 		case history.Note:
-			t.add(e.T, StepNote, e.Src, "", "%s", describeNote(e))
+			text := describeNote(e)
+			if sidetopic.IsNote(e.What) {
+				text = strings.Replace(text, "the message", name, 1)
+			}
+			t.add(e.T, StepNote, e.Src, "", "%s", text)
 		}
 	}
 }

@@ -353,7 +353,7 @@ func (s *summary) timeline() string {
 	var story Story
 	last := len(s.run.Timeline) - 1 // this step repeats the violation
 	for _, e := range s.run.Timeline[:last] {
-		story.Steps = append(story.Steps, Step{T: e.T, Text: e.Text, Code: e.Code, At: e.Processes})
+		story.Steps = append(story.Steps, Step{T: e.T, Text: s.run.Diagnosis.withoutQuoted(e.Text), Code: e.Code, At: e.Processes})
 	}
 	return s.titledTimeline("Timeline of "+format.Printable(cmp.Or(v.ID, "the violation")), story, s.run.Timeline[last].Processes...)
 }

@@ -93,7 +93,7 @@ func TestARunThatDoesNotPassEndsWithCauseAndNextCommand(t *testing.T) {
 		{Run{World: "sim"}, lost, "no-data-loss: acked message neither", "pestle shrink runs/a"},
 		{Run{World: "sim", Shrunk: true}, lost, "no-data-loss", "pestle replay runs/a --message producer-1-2"},
 		{Run{World: "sim", Smallest: small}, lost, "It was lost.", small.Command},
-		{Run{World: "process"}, lost, "no-data-loss", "pestle replay runs/a --times 10"},
+		{Run{World: "process"}, lost, "no-data-loss", "pestle shrink runs/a"},
 		{Run{}, weak, weak.Reason, "pestle check runs/a --verbose"},
 		{Run{Partial: true, Command: "pestle run a"}, weak, "the run was interrupted", "pestle run a"},
 		{Run{LeftOut: []string{"needs root"}}, weak, "needs root", "pestle doctor"},

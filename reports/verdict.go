@@ -57,6 +57,8 @@ type VerdictFile struct {
 	Remedies  []string             `json:"remedies,omitempty"`   // the settings of a Compose project that may explain a loss, each with its remedy
 	KnownBugs []KnownBug           `json:"known_bugs,omitempty"` // the violations that match a known bug
 
+	Explanations []Explanation `json:"explanations,omitempty"` // what led to each kind of harm, that of the main violation first
+
 	Totals       Totals                `json:"totals"`
 	Faults       map[string]int64      `json:"faults"`                  // number of faults that took effect, by kind
 	FaultSummary *FaultSummary         `json:"fault_summary,omitempty"` // nil for a history that is checked without its plan
@@ -108,6 +110,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		KnownBugs:    run.KnownBugs,
 		Diagnosis:    run.Diagnosis.sentence(),
 		Remedies:     run.Remedies,
+		Explanations: run.Explanations,
 		Warnings:     run.Warnings,
 		HarnessError: run.HarnessError,
 		Origin:       tally.Origin,

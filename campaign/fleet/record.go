@@ -47,11 +47,16 @@ func simulate(ctx context.Context, plan scenarios.Plan) (result.Record, error) {
 	default:
 		return result.Record{}, fmt.Errorf("interrupted: %w", err)
 	}
-	run := reports.Run{FaultLog: first.Faults, Episodes: tally.Episodes(), Faults: reports.NewFaultSummary(plan.Faults, first.Faults, check.ContradictedFaults())}
+	run := reports.Run{World: scenarios.WorldSim, FaultLog: first.Faults, Episodes: tally.Episodes(), Faults: reports.NewFaultSummary(plan.Faults, first.Faults, check.ContradictedFaults())}
 	if err != nil {
 		run.HarnessError = err.Error()
 	}
-	r := newRecord(check.Verdict(), run, &w)
+	verdict := check.Verdict()
+	run.Explain(plan, verdict, func(observe func(*history.Event) error) error {
+		_, err := sim.Run(sim.Options{Plan: plan, DiscardHistories: true, Sink: observe})
+		return err
+	})
+	r := newRecord(verdict, run, &w)
 	r.TraceHash, r.Events, r.Elapsed = traceText(first.TraceHash), first.Events, first.Elapsed
 	for _, p := range first.Points {
 		if p.Times > 0 {
@@ -133,6 +138,7 @@ func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record 
 			r.Violations = append(r.Violations, result.Violation{
 				Property: s.Property, Cause: first.Identify(s.Property).Text, Code: first.Code, At: first.T - w.origin, Detail: first.Detail,
 				Bug: run.KnownBugOf(s.Property, first.Code), FaultClass: first.FaultClass, Effect: first.Effect,
+				Explanation: run.ExplanationOf(s.Property, first.Code),
 			})
 		}
 	}

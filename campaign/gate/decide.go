@@ -130,11 +130,13 @@ type Result struct {
 	Diagnosis string `json:"diagnosis,omitempty"` // for a violation, what happened in one run that has it
 	Report    string `json:"report,omitempty"`    // path of that run's page
 	Waiver    string `json:"waiver,omitempty"`    // the lines to add under the policy's key allowed, if the fix can wait
+
+	Explanation *reports.Explanation `json:"explanation,omitempty"` // for a violation, what led to it in that run
 }
 
 // details returns the lines that follow a result's text, each as a label and its content.
 func (r Result) details() (lines [][2]string) {
-	for _, line := range [][2]string{{"cause", r.Diagnosis}, {"report", r.Report}, {"next", r.Next}} {
+	for _, line := range slices.Concat([][2]string{{"cause", r.Diagnosis}}, r.Explanation.Lines(), [][2]string{{"report", r.Report}, {"next", r.Next}}) {
 		if line[1] != "" {
 			lines = append(lines, line)
 		}

@@ -37,13 +37,14 @@ func (g *evaluator) checkFindings() {
 				Rule: ruleFinding, Status: reports.Failed, Subject: v.title(s.Name, v.property), File: s.File, Bug: v.bug,
 				Text: fmt.Sprintf("%s, in %d of %s", v.cause, v.runs, format.Counted(s.Runs.Done-s.Runs.HarnessError, "run")),
 			}
+			s.in.pointTo(&r, v.kind, v.example)
+			isExplained := r.Explanation != nil && len(r.Explanation.Hints) > 0
 			isOwnService := s.FaultsByRole[result.FaultOnRole(string(faults.Kill), string(faults.Application))] > 0
 			if v.bug != "" {
 				r.Text += "; known bug " + known.Describe(v.bug).String()
-			} else if known.Covers(s.Target) && !isOwnService && !slices.Contains(s.Unrecorded, measureRoles) {
+			} else if known.Covers(s.Target) && !isOwnService && !isExplained && !slices.Contains(s.Unrecorded, measureRoles) {
 				r.Text += "; matches no known bug"
 			}
-			s.in.pointTo(&r, v.kind, v.example)
 			r.Waiver = g.waiversBeside(s, v.kind)
 			g.results = append(g.results, r)
 		}
@@ -115,7 +116,7 @@ func (g *evaluator) resultOfUncounted(s part, run result.Record, v result.Violat
 	if !r.Waived {
 		r.Status = reports.Failed
 		r.Waiver = g.waiver(s.Name, k)
-		s.in.pointTo(&r, k, result.Example{Detail: v.Detail, Dir: run.Dir, Command: result.RunCommand(s.File, s.World, run.Seed, s.in.Settings)})
+		s.in.pointTo(&r, k, result.Example{Scenario: s.Name, Explanation: v.Explanation, Detail: v.Detail, Dir: run.Dir, Command: result.RunCommand(s.File, s.World, run.Seed, s.in.Settings)})
 	}
 	return r
 }

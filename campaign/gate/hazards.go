@@ -136,13 +136,24 @@ func describeRequired(required, exempt []string) string {
 type TargetHazards struct {
 	Kind    string          `json:"kind"`    // as in the policy's target
 	Hazards reports.Hazards `json:"hazards"` // those that apply
+
+	reports.HazardFailures
+}
+
+// Results returns the hazards, with those under which a broker failed.
+func (t TargetHazards) Results() reports.HazardResults {
+	return reports.HazardResults{Hazards: t.Hazards, Failures: t.HazardFailures}
 }
 
 // listHazards returns an entry for each kind of system that hazards apply to.
 func (g *evaluator) listHazards() (list []TargetHazards) {
 	for _, same := range groupParts(g.counted, func(a, b part) bool { return a.Target == b.Target }) {
 		if hazards := hazardsOf(same); len(hazards) > 0 {
-			list = append(list, TargetHazards{Kind: same[0].Target, Hazards: hazards})
+			t := TargetHazards{Kind: same[0].Target, Hazards: hazards}
+			for _, s := range same {
+				t.Add(s.HazardFailures)
+			}
+			list = append(list, t)
 		}
 	}
 	return list
@@ -160,7 +171,7 @@ func (d Decision) qualify(kind, names string) string {
 func (d Decision) testedHazards() string {
 	var phrases []string
 	for _, t := range d.Hazards {
-		phrases = append(phrases, d.qualify(t.Kind, t.Hazards.Tested()))
+		phrases = append(phrases, d.qualify(t.Kind, t.Results().Tested()))
 	}
 	return strings.Join(phrases, "; ")
 }

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/result"
+	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/reports"
@@ -19,7 +21,8 @@ import (
 // keptRun is a failed run whose directory the gate has.
 type keptRun struct {
 	diagnosis   string
-	fingerprint string // of the violation that the diagnosis is about
+	fingerprint string      // of the violation that the diagnosis is about
+	run         reports.Run // has only the explanations
 }
 
 // readKeptRuns reads the runs that the gate may point to.
@@ -48,23 +51,31 @@ func (c *Campaign) readKeptRuns() {
 			if onlyLists := strings.Contains(diagnosis, slug); onlyLists {
 				diagnosis = v.Detail
 			}
-			c.kept[dir] = keptRun{page.Clip(diagnosis), v.Identify(slug).Fingerprint}
+			c.kept[dir] = keptRun{page.Clip(diagnosis), v.Identify(slug).Fingerprint, reports.Run{Explanations: saved.Run.Explanations}}
 		}
 	}
 }
 
 // pointTo adds to a violation's result what a run with that violation shows, and how to repeat it.
 func (c *Campaign) pointTo(r *Result, k kind, e result.Example) {
-	r.Diagnosis = e.Detail
-	r.Next = e.Command
+	r.Diagnosis, r.Next = e.Detail, e.Command
 	run, kept := c.kept[e.Dir]
+	if run.fingerprint == k.fingerprint {
+		r.Diagnosis = run.diagnosis
+	}
+	cause, _ := checker.CauseByFingerprint(k.fingerprint)
+	r.Explanation = cmp.Or(e.Explanation, run.run.ExplanationOf(cause.Property, cause.Code))
+	if r.Explanation != nil {
+		r.Diagnosis = cmp.Or(r.Explanation.Headline, r.Diagnosis)
+	}
 	onlyThePlanRepeats := c.origin.otherBuild && e.Dir != "" // this build may expand the seed to another plan
 	if !kept && !onlyThePlanRepeats {
 		return
 	}
-	r.Next = page.ReplayCommand(filepath.Join(c.Dir, c.exactOr(e.Dir, k)))
-	if run.fingerprint == k.fingerprint {
-		r.Diagnosis = run.diagnosis
+	exact := c.exactOr(e.Dir, k)
+	r.Next = page.ReplayCommand(filepath.Join(c.Dir, exact))
+	if exact == e.Dir && c.HasRealProcesses(e.Scenario) {
+		r.Next = cmp.Or(r.Explanation.EpisodeCommand(filepath.Join(c.Dir, e.Dir)), r.Next)
 	}
 	if run.fingerprint != "" {
 		r.Report = filepath.Join(c.Dir, e.Dir, rundir.ReportName)

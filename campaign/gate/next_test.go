@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"io"
 	"strings"
 	"testing"
 
@@ -67,6 +68,34 @@ func TestTheNextStepResumesACampaignThatCanRecover(t *testing.T) {
 		}
 		if !strings.Contains(strings.Join(steps, "\n"), want) {
 			t.Errorf("no step has %q: %q", want, steps)
+		}
+	}
+}
+
+func TestEveryFormatExplainsAFindingAndTheDecisionStaysTheSame(t *testing.T) {
+	decide := func(x *reports.Explanation) Decision {
+		return decideOn(t, "", natsCampaign(1, func(_ *subject.Subject, r []result.Record) {
+			r[0].Outcome = reports.Failed
+			r[0].Hazards = []checker.Hazard{{Name: checker.HazardPowerLoss, Tested: true}}
+			r[0].Violations = []result.Violation{{Property: checker.NoDataLoss, Code: "acked-message-lost", Explanation: x}}
+		}))
+	}
+	d := decide(&reports.Explanation{
+		Headline: "NATS loses messages", Hints: []string{"Sync always"}, Suspects: []reports.NamedSuspect{{Text: "episode 7"}},
+		HazardFailures: reports.HazardFailures{Failed: []string{checker.HazardPowerLoss}},
+	})
+	if plain := decide(nil); d.Status != plain.Status {
+		t.Errorf("the status is %q, and without the explanation %q", d.Status, plain.Status)
+	}
+	for name, write := range map[string]func(io.Writer, Decision) error{"JUnit": JUnit, "Markdown": Markdown} {
+		var b strings.Builder
+		if err := write(&b, d); err != nil {
+			t.Fatal(err)
+		}
+		for _, want := range []string{"NATS loses messages", "episode 7", "Sync always", "(failed)"} {
+			if !strings.Contains(strings.ReplaceAll(b.String(), `\`, ""), want) {
+				t.Errorf("%s lacks %q:\n%s", name, want, &b)
+			}
 		}
 	}
 }

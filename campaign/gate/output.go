@@ -212,6 +212,9 @@ func markdownResult(r Result) string {
 	if r.Diagnosis != "" {
 		text += ". " + page.MarkdownCell(format.UpperFirst(page.Clip(r.Diagnosis)))
 	}
+	for _, line := range r.Explanation.Lines() {
+		text = strings.TrimSuffix(text, ".") + ". " + page.MarkdownCell(format.UpperFirst(line[0])+": "+line[1])
+	}
 	if r.Report != "" {
 		text += " " + page.MarkdownCodeCell(r.Report)
 	}

@@ -99,10 +99,16 @@ func (p part) exampleOf(f result.Finding) result.Example {
 
 // exampleOfSymptom returns the first run with a violation that was seen beside a finding.
 func (p part) exampleOfSymptom(s result.Symptom) result.Example {
-	e := result.Example{Command: s.Command}
+	e := result.Example{Scenario: s.Scenario, Command: s.Command}
 	for _, r := range p.in.records {
-		if r.Scenario == s.Scenario && r.Seed == s.Seed {
-			e.Dir = r.Dir
+		if r.Scenario != s.Scenario || r.Seed != s.Seed {
+			continue
+		}
+		e.Dir = r.Dir
+		for _, v := range r.Violations {
+			if v.Property == s.Property && v.Code == s.Code {
+				e.Explanation = v.Explanation
+			}
 		}
 	}
 	return e

@@ -106,7 +106,7 @@ func (d Decision) untested() (all subject.Subject) {
 // notTested returns the hazards that were not tested, and then the other gaps.
 func (d Decision) notTested() (gaps []subject.Gap) {
 	for _, t := range d.Hazards {
-		for _, g := range t.Hazards.Gaps() {
+		for _, g := range t.Results().Others().Gaps() {
 			g.Name = d.qualify(t.Kind, g.Name)
 			gaps = append(gaps, g)
 		}

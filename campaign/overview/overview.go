@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	_ "embed" // the page's template
 	"fmt"
 	"path/filepath"
@@ -28,7 +29,7 @@ var campaignPage = page.ParseLazily("campaign", campaignText)
 
 // Write atomically writes report.html into the campaign's directory.
 func Write(dir string, c result.Campaign) error {
-	content, err := render(c, diagnoses(dir, c))
+	content, err := render(dir, c, diagnoses(dir, c))
 	if err != nil {
 		return fmt.Errorf("write the report of the campaign in %s: %w", dir, err)
 	}
@@ -70,7 +71,10 @@ type finding struct {
 	Shrunk   string
 	Examples []example
 
-	Diagnosis string // that of its first run, or ""
+	Diagnosis string   // that of its first run, or ""
+	Detail    string   // the violation in that run
+	Log       []string // the lines of a broker's log that it quotes
+	Next      string   // the command to run next, unless the page has it elsewhere
 	Seeds     []seeds
 	MoreRuns  int64 // number of its runs that Seeds omits
 }
@@ -96,7 +100,7 @@ type reasons struct {
 }
 
 // diagnoses returns the diagnosis of the first run of each finding, by run directory. Only a kept
-// run of a real broker has one.
+// run of a real broker has one. The campaigns of earlier releases do not store it themselves.
 func diagnoses(dir string, c result.Campaign) map[string]string {
 	found := map[string]string{}
 	for _, f := range c.Findings[:min(len(c.Findings), maxFindings)] {
@@ -110,7 +114,7 @@ func diagnoses(dir string, c result.Campaign) map[string]string {
 	return found
 }
 
-func render(c result.Campaign, diagnoses map[string]string) ([]byte, error) {
+func render(dir string, c result.Campaign, diagnoses map[string]string) ([]byte, error) {
 	outcome := string(c.Status)
 	v := view{
 		Look: page.NewLook(), Campaign: c,
@@ -127,7 +131,11 @@ func render(c result.Campaign, diagnoses map[string]string) ([]byte, error) {
 	}
 	for i, f := range c.Findings[:min(len(c.Findings), maxFindings)] {
 		shown := newFinding(i, f)
-		shown.Diagnosis = diagnoses[f.First.Dir]
+		shown.Diagnosis = cmp.Or(f.Headline(), diagnoses[f.First.Dir])
+		shown.Detail, shown.Log = reports.SplitDetail(f.First.Detail)
+		if next := c.Next(dir, f); f.Shortest.Command != next && (f.Story == nil || f.Story.Command != next) {
+			shown.Next = next
+		}
 		v.Shown = append(v.Shown, shown)
 	}
 	if n := int64(len(c.Cover.Points)); n > 0 {

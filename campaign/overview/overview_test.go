@@ -20,7 +20,7 @@ var update = flag.Bool("update", false, "write the golden file anew: .ci/run fix
 
 func renderPage(t *testing.T, c result.Campaign) []byte {
 	t.Helper()
-	content, err := render(c, nil)
+	content, err := render("campaign", c, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,5 +134,34 @@ func TestWriteNamesTheDirectory(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "gone")
 	if err := Write(dir, sample()); err == nil || !strings.Contains(err.Error(), filepath.Join(dir, reports.ReportName)) {
 		t.Errorf("error %v, want one that names %s", err, dir)
+	}
+}
+
+func TestThePageExplainsAFindingAsItsRunDoes(t *testing.T) {
+	c := sample()
+	f := &c.Findings[0]
+	f.Story, f.First.Dir = nil, "runs/a"
+	f.First.Explanation = &reports.Explanation{
+		Headline: "Redis loses messages.", Hints: []string{"Sync always."},
+		Suspects: []reports.NamedSuspect{{Suspect: reports.Suspect{Episode: 7}, Text: "episode 7: a power loss"}},
+	}
+	for i := range c.Scenarios {
+		c.Scenarios[i].World = "docker"
+	}
+	text := pagetest.Text(string(renderPage(t, c)))
+	for _, want := range []string{"Redis loses messages.", "episode 7: a power loss", "Sync always.", "pestle replay campaign/runs/a --only episode-7"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the page lacks %q", want)
+		}
+	}
+}
+
+func TestOnlyAnUnfinishedCampaignOffersToResume(t *testing.T) {
+	for ended, want := range map[result.Ended]bool{result.EndedDone: false, result.EndedInterrupted: true} {
+		c := clean()
+		c.Ended = ended
+		if got := strings.Contains(pagetest.Text(string(renderPage(t, c))), "Resume"); got != want {
+			t.Errorf("ended %s: the page offers to resume: %t", ended, got)
+		}
 	}
 }

@@ -148,6 +148,8 @@ type Scenario struct {
 
 	Hazards reports.Hazards `json:"hazards,omitzero"` // the hazards that apply, added up over the runs that passed or failed; missing in the files of earlier releases
 
+	reports.HazardFailures
+
 	Episodes []EpisodeCount `json:"episodes,omitempty"` // the combinations that the episodes of the runs that passed or failed have tested
 
 	Files *FileSweep `json:"files,omitempty"` // what a scenario with "faults: files" has covered
@@ -271,6 +273,8 @@ type Example struct {
 	Detail    string `json:"detail"`     // the violation in one sentence
 	Command   string `json:"command"`    // command that reproduces the run
 	Dir       string `json:"dir"`        // run directory, relative to the campaign directory; "" if not kept
+
+	Explanation *reports.Explanation `json:"explanation,omitempty"` // what led to the violation in this run
 }
 
 // Story is a finding's minimal reproduction: the smallest known run that fails for the same

@@ -67,17 +67,18 @@ func (c Campaign) ReuseNote() string {
 
 // printHazards prints a line with the tested hazards, and one with the others. It adds the reason
 // for those that the campaign could not test.
-func printHazards(b *strings.Builder, list reports.Hazards) {
-	if len(list) > 0 {
-		printLine(b, "hazards tested: "+list.Tested())
+func printHazards(b *strings.Builder, results reports.HazardResults) {
+	if len(results.Hazards) > 0 {
+		printLine(b, "hazards tested: "+results.Tested())
 	}
+	list := results.Others()
 	if untested := list.Untested(); untested != "" {
 		printLine(b, "hazards not tested: "+untested)
 	}
 	var limits []string
 	limited := map[string][]string{}
 	for _, h := range list {
-		if h.Tested || h.Limit == "" {
+		if h.Limit == "" {
 			continue
 		}
 		if limited[h.Limit] == nil {

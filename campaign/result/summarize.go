@@ -181,6 +181,9 @@ func (s *Scenario) count(r *Record) {
 		s.FaultsByRole = addCount(s.FaultsByRole, name, times)
 	}
 	for i, v := range r.Violations {
+		if v.Explanation != nil {
+			s.HazardFailures.Add(v.Explanation.HazardFailures)
+		}
 		if v.Bug != "" && !slices.ContainsFunc(r.Violations[:i], func(o Violation) bool { return o.Bug == v.Bug }) {
 			s.KnownBugs = addCount(s.KnownBugs, v.Bug, 1)
 		}
@@ -293,7 +296,7 @@ func (s *summary) example(g group, r *Record) Example {
 	return Example{
 		Scenario: r.Scenario, Seed: r.Seed, PlanHash: r.PlanHash, TraceHash: r.TraceHash,
 		Events: r.Events, Elapsed: r.Elapsed, At: v.At, Detail: v.Detail,
-		Command: s.reproduce(r), Dir: r.Dir,
+		Command: s.reproduce(r), Dir: r.Dir, Explanation: v.Explanation,
 	}
 }
 

@@ -1,6 +1,7 @@
 package result
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -51,11 +52,14 @@ func printSummary(w io.Writer, dir string, c Campaign, color, verbose bool) erro
 	if c.Shard != nil {
 		fmt.Fprintf(&b, "shard      %s, %s; combine all shards with pestle merge\n", c.Shard, c.Range())
 	}
-	if c.Ended == EndedInterrupted || c.Ended == EndedBudget || c.Runs.HarnessError > c.Determinism.Diverged {
+	if c.Resumable() {
 		fmt.Fprintf(&b, "resume     %s\n", format.Printable(c.Command))
 	}
-	if cause, next := mainCause(c); cause != "" {
+	if cause, next := mainCause(dir, c); cause != "" {
 		fmt.Fprintf(&b, "cause      %s\n", format.Printable(cause))
+		if len(c.Findings) > 0 {
+			printLabelled(&b, "%-11s", c.Findings[0].First.Explanation.Lines())
+		}
 		if c.Status == reports.Inconclusive && c.Advice != "" {
 			fmt.Fprintf(&b, "hint       %s\n", reports.Wrap(format.Printable(format.UpperFirst(c.Advice))+".", len("hint       ")))
 		}
@@ -69,15 +73,11 @@ func printSummary(w io.Writer, dir string, c Campaign, color, verbose bool) erro
 
 // mainCause returns the most frequent reason for the campaign's status, and the command that
 // reproduces it. Both are empty if every finished run passed.
-func mainCause(c Campaign) (cause, next string) {
+func mainCause(dir string, c Campaign) (cause, next string) {
 	switch {
 	case len(c.Findings) > 0:
 		f := c.Findings[0]
-		next = f.Shortest.Command
-		if f.Story != nil && f.Story.Error == "" {
-			next = f.Story.Command
-		}
-		return f.Property + ": " + f.Cause, next
+		return cmp.Or(f.Headline(), f.Property+": "+f.Cause), c.Next(dir, f)
 	case len(c.HarnessErrors) > 0:
 		return c.HarnessErrors[0].Example, c.HarnessErrors[0].Command
 	case len(c.Inconclusive) > 0:
@@ -161,7 +161,7 @@ func table(b *strings.Builder, s Scenario, verbose bool) {
 	fmt.Fprintf(b, "\n%s in %s: %s\n", format.Printable(s.Name), s.World, s.Runs.Text())
 	if s.Runs.Done > 0 {
 		printSubject(b, s.Subject)
-		printHazards(b, s.Hazards)
+		printHazards(b, s.HazardResults())
 	}
 	for _, line := range s.Warnings.Lines() {
 		fmt.Fprintf(b, "  %s\n", reports.Wrap("warning: "+format.Printable(line), 4))
@@ -193,6 +193,12 @@ func finding(b *strings.Builder, dir string, number int, f Finding) {
 		return
 	}
 	fmt.Fprintf(b, "\nfinding %d  %s: %s (fingerprint %s)\n  rate      %s\n", number, f.Property, format.Printable(f.Cause), format.Printable(f.Fingerprint), f.Rate)
+	if number > 1 { // the conclusion explains the first
+		if headline := f.Headline(); headline != "" {
+			printLabelled(b, "  %-10s", [][2]string{{"cause", headline}})
+		}
+		printLabelled(b, "  %-10s", f.First.Explanation.Lines())
+	}
 	if f.Bug != "" {
 		fmt.Fprintf(b, "  known     %s\n", format.Printable("This is the known bug "+f.Known().String()))
 		b.WriteString("            To test past it, add --set avoid=all, which leaves out the known triggers that the scenario lists.\n")
@@ -232,9 +238,22 @@ func finding(b *strings.Builder, dir string, number int, f Finding) {
 // example prints one run of a finding. Its directory is stored relative to dir, the
 // campaign's directory, and printed relative to the working directory.
 func example(b *strings.Builder, dir, which string, e Example) {
-	fmt.Fprintf(b, "  %-8s  %s\n            %s\n", which, format.Printable(e.Detail), format.Printable(e.Command))
+	words, log := reports.SplitDetail(e.Detail)
+	fmt.Fprintf(b, "  %-8s  %s\n", which, format.Printable(words))
+	if len(log) > 0 { // the run's report has the earlier lines
+		printLabelled(b, "  %-10s", [][2]string{{"", "> " + log[len(log)-1]}})
+	}
+	fmt.Fprintf(b, "            %s\n", format.Printable(e.Command))
 	if e.Dir != "" {
 		fmt.Fprintf(b, "            %s\n", format.Path(filepath.Join(dir, e.Dir)))
+	}
+}
+
+// printLabelled prints each text after its label, which layout formats, and wraps it.
+func printLabelled(b *strings.Builder, layout string, lines [][2]string) {
+	for _, line := range lines {
+		label := fmt.Sprintf(layout, line[0])
+		fmt.Fprintf(b, "%s%s\n", label, reports.Wrap(format.Printable(line[1]), len(label)))
 	}
 }
 

@@ -45,6 +45,9 @@ func (all *messages) observe(e *history.Event) {
 	switch {
 	case m == nil && (e.Ev == history.Attempt || e.What == sidetopic.NoteSent):
 		all.add(e)
+	case m == nil && e.Ev == history.Ack: // an imported history may lack the send
+		all.add(e)
+		all.observe(e)
 	case m == nil:
 	case e.Ev == history.Ack, e.What == sidetopic.NoteAcked:
 		m.ackedAt, m.partition = e.T, all.name(partitionIn(e.Pos))
@@ -87,7 +90,8 @@ func (all *messages) deliver(m *message, e *history.Event) {
 		m.deliveries = append(m.deliveries, next)
 		return
 	}
-	if last.dueAt == 0 && !last.finished {
+	mayBeCopy := e.Attempts <= 1 && e.T-last.at < inTransit // a send that was repeated can be stored twice
+	if last.dueAt == 0 && !last.finished && !mayBeCopy {
 		all.advance(lane{channel: last.channel, client: last.consumer}, mark{last.at, e.T})
 	}
 	*last = next

@@ -61,6 +61,32 @@ func (w *Watch) Of(property string, v checker.Violation, planned []faults.Fault)
 	return list
 }
 
+// Proven returns each suspect that is the only one of some violation of a property, and has therefore
+// done such harm. They are in the order of the violations.
+func (w *Watch) Proven(property string, violations []checker.Violation, planned []faults.Fault) (list []Suspect) {
+	for _, v := range violations {
+		own := w.Of(property, v, planned)
+		if len(own) == 1 && !slices.Contains(list, own[0]) {
+			list = append(list, own[0])
+		}
+	}
+	return list
+}
+
+// Narrow returns those of a violation's suspects that are proven by other violations of the property.
+// If none is, it returns them all.
+func (w *Watch) Narrow(list []Suspect, property checker.Property, planned []faults.Fault) []Suspect {
+	if len(list) < 2 {
+		return list
+	}
+	proven := w.Proven(property.Slug, property.Violations, planned)
+	guilty := slices.DeleteFunc(slices.Clone(list), func(s Suspect) bool { return !slices.Contains(proven, s) })
+	if len(guilty) == 0 {
+		return list
+	}
+	return guilty
+}
+
 // blamed returns those of the earlier faults that may have caused a violation, the most likely first.
 func (w *Watch) blamed(property string, v checker.Violation, earlier faultList) faultList {
 	m := w.messages.byID[v.ID]

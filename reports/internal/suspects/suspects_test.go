@@ -90,6 +90,15 @@ func TestSuspects(t *testing.T) {
 			s.consumer(history.Consume, "other")
 			s.strike(3, faults.Kill)
 		}, []string{"2/2 stop"}},
+		{"the second copy of a repeated send does not pass a held message", checker.NoDataLoss, lost, func(s *script) {
+			s.publish("m")
+			s.publish("other")
+			s.strike(1, faults.Pause)
+			s.consumer(history.Consume, "m")
+			s.consumer(history.Consume, "other")
+			s.Observe(&history.Event{T: s.now + 1, Ev: history.Consume, Src: "consumer-c-1", Channel: "c", ID: "other", Attempts: 1})
+			s.strike(2, faults.PowerLoss)
+		}, []string{"2/2 power-loss"}},
 		{"an episode is named once, by its blow", checker.NoDataLoss, lost, func(s *script) {
 			impairment := s.begin(1, faults.DiskWriteShort, "broker-1")
 			s.publish("m")
@@ -145,5 +154,22 @@ func TestSuspects(t *testing.T) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestAnotherLossTellsWhichSuspectDidHarm(t *testing.T) {
+	var s script
+	s.publish("early")
+	s.strike(1, faults.Kill)
+	s.publish("late")
+	s.strike(2, faults.PowerLoss)
+	losses := checker.Property{Slug: checker.NoDataLoss, Violations: []checker.Violation{{ID: "early", T: s.now}, {ID: "late", T: s.now}}}
+	both := s.Of(losses.Slug, losses.Violations[0], s.planned)
+	if got := s.Narrow(both, losses, s.planned); !slices.Equal(got, both[1:]) {
+		t.Errorf("with the later loss, the suspects are %v", got)
+	}
+	losses.Violations = losses.Violations[:1]
+	if got := s.Narrow(both, losses, s.planned); len(got) != 2 {
+		t.Errorf("without it, the suspects are %v", got)
 	}
 }

@@ -1,0 +1,57 @@
+package result
+
+import (
+	"strings"
+	"testing"
+
+	"pestle/checker"
+	"pestle/reports"
+)
+
+// explained returns the summary of a campaign whose only run has a violation with one suspect.
+func explained(t *testing.T, world string, suspect reports.Suspect) string {
+	t.Helper()
+	a := about(1)
+	a.Scenarios = a.Scenarios[:1]
+	a.Scenarios[0].World = world
+	x := &reports.Explanation{
+		Headline: "Redis does not start after a power loss.", Hints: []string{"Sync more often."},
+		Suspects:       []reports.NamedSuspect{{Suspect: suspect, Text: "the second blow"}},
+		HazardFailures: reports.HazardFailures{Failed: []string{checker.HazardPowerLoss}},
+	}
+	r := Record{
+		Scenario: a.Scenarios[0].Name, Seed: a.From, Outcome: reports.Failed, Judged: true, Dir: "runs/a",
+		Hazards:    []checker.Hazard{{Name: checker.HazardPowerLoss, Tested: true}},
+		Violations: []Violation{{Property: checker.ComesBack, Code: "broker-exited", Detail: "it exited; its log ends: loading | bad file", Explanation: x}},
+	}
+	var b strings.Builder
+	if err := Summary(&b, "out", Summarize(a, []Record{r}), false); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+func TestTheSummaryExplainsAFindingAsItsRunDoes(t *testing.T) {
+	text := explained(t, "docker", reports.Suspect{Episode: 2, Fault: 5})
+	for _, want := range []string{
+		"hazards tested: power-loss (failed)\n", "it exited\n            > bad file\n",
+		"cause      Redis does not start after a power loss.\nsuspect    the second blow\nhint       Sync more often.\n",
+		"next       pestle replay out/runs/a --only episode-2\n",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the summary lacks %q:\n%s", want, text)
+		}
+	}
+}
+
+func TestAFindingWithoutAnEpisodeLeadsToShrink(t *testing.T) {
+	if text := explained(t, "process", reports.Suspect{Fault: 5}); !strings.HasSuffix(text, "next       pestle shrink out/runs/a\n") {
+		t.Errorf("the summary is:\n%s", text)
+	}
+}
+
+func TestASimulatedFindingKeepsItsNextCommand(t *testing.T) {
+	if text := explained(t, "sim", reports.Suspect{Episode: 2, Fault: 5}); strings.Contains(text, "--only") {
+		t.Errorf("the summary is:\n%s", text)
+	}
+}

@@ -1,0 +1,154 @@
+package reports
+
+import (
+	"cmp"
+	"slices"
+
+	"pestle/checker"
+	"pestle/faults"
+)
+
+// HazardFailures names the hazards under which a broker failed. They are only shown: whether a hazard
+// counts as tested does not depend on them.
+type HazardFailures struct {
+	Failed    []string `json:"failed_hazards,omitempty"`    // the hazards that every suspect of some violation has
+	Suspected []string `json:"suspected_hazards,omitempty"` // the other hazards that may have caused a violation
+}
+
+// Add adds the hazards of another violation.
+func (h *HazardFailures) Add(other HazardFailures) {
+	union := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }
+	h.Failed = union(h.Failed, other.Failed)
+	h.Suspected = slices.DeleteFunc(union(h.Suspected, other.Suspected), func(name string) bool { return slices.Contains(h.Failed, name) })
+	if len(h.Suspected) == 0 {
+		h.Suspected = nil
+	}
+}
+
+// word returns "failed", "suspected" or "".
+func (h HazardFailures) word(name string) string {
+	switch {
+	case slices.Contains(h.Failed, name):
+		return "failed"
+	case slices.Contains(h.Suspected, name):
+		return "suspected"
+	}
+	return ""
+}
+
+// hazardResults returns a run's hazards, with those under which the broker failed.
+func (r Run) hazardResults(verdict checker.Verdict) HazardResults {
+	results := HazardResults{Hazards: verdict.Hazards}
+	for _, x := range r.Explanations {
+		results.Failures.Add(x.HazardFailures)
+	}
+	return results
+}
+
+// failedHazards returns those of a run's hazards under which the violation occurred, or under
+// which the others did the same harm. Of those only the blow counts, because an episode has several hazards.
+func (f *brokerFailure) failedHazards(applicable []checker.Hazard, others []Suspect) (found HazardFailures) {
+	var elsewhere []string
+	for _, s := range others {
+		if blow := f.fault(s.Fault); blow.hitsBroker() {
+			elsewhere = append(elsewhere, f.hazardsOfFault(blow)...)
+		}
+	}
+	met := make([][]string, len(f.suspects))
+	for i, s := range f.suspects {
+		met[i] = f.hazardsOf(s)
+	}
+	for _, h := range applicable {
+		has := func(names []string) bool { return slices.Contains(names, h.Name) }
+		lacks := func(names []string) bool { return !has(names) }
+		isCertain := f.provesFailureOf(h) || has(elsewhere) || len(met) > 0 && !slices.ContainsFunc(met, lacks)
+		switch {
+		case isCertain && h.Name != checker.HazardDirectoryLoss: // a history cannot tell that from the power loss itself
+			found.Failed = append(found.Failed, h.Name)
+		case isCertain, slices.ContainsFunc(met[:min(len(met), few)], has):
+			found.Suspected = append(found.Suspected, h.Name)
+		}
+	}
+	return found
+}
+
+// provesFailureOf reports whether the violation concerns a hazard that needs no fault.
+func (f *brokerFailure) provesFailureOf(h checker.Hazard) bool {
+	switch h.Name {
+	case checker.HazardReplicaRead:
+		return f.first.Code == checker.CauseMissingOnReplica
+	case checker.HazardLeaseExpiry: // a message is stranded, and no fault came after its delivery
+		return h.Tested && f.slug == checker.Drain && len(f.suspects) == 0
+	}
+	return false
+}
+
+// hazardsOf returns the names of the hazards that the faults of a suspect bring about.
+func (f *brokerFailure) hazardsOf(s Suspect) (names []string) {
+	if blow := f.fault(s.Fault); !blow.hitsBroker() {
+		role, _ := faults.RoleOf(blow.links[0][0])
+		if role == faults.Consumer && s.Kind == faults.Kill {
+			return []string{checker.HazardRedelivery}
+		}
+		return nil
+	}
+	for _, x := range f.faultsOf(s) {
+		if x.hitsBroker() {
+			names = append(names, f.hazardsOfFault(&x)...)
+		}
+	}
+	episode, _ := f.episode(s.Episode)
+	if episode.Queue == faults.Delayed && (s.Kind == faults.Kill || s.Kind == faults.PowerLoss) {
+		names = append(names, checker.HazardDelayedMessages)
+	}
+	if episode.Victim == faults.Leader {
+		names = append(names, checker.HazardLeaderChange)
+	}
+	return names
+}
+
+func (f *brokerFailure) hazardsOfFault(x *effectiveFault) (names []string) {
+	size, hit := f.plan.Target.Size(), f.brokersHitWith(x)
+	ofNodeOrCluster := func(node, cluster string) string {
+		if size > 1 && hit >= size {
+			return cluster
+		}
+		return node
+	}
+	switch faults.Kind(x.kind) {
+	case faults.Kill, faults.OutOfMemory:
+		names = append(names, ofNodeOrCluster(checker.HazardNodeCrash, checker.HazardClusterCrash))
+	case faults.PowerLoss:
+		names = append(names, ofNodeOrCluster(checker.HazardPowerLoss, checker.HazardClusterPowerLoss))
+	case faults.Stop:
+		names = append(names, checker.HazardGracefulStop)
+	case faults.DiskFull, faults.DiskWriteShort:
+		return []string{checker.HazardWriteError}
+	case faults.FsyncError:
+		return []string{checker.HazardSyncError}
+	case faults.Partition:
+		return []string{checker.HazardPartition}
+	default:
+		return nil
+	}
+	if x.undoesDirectories && hit >= size {
+		names = append(names, checker.HazardDirectoryLoss)
+	}
+	if recovery := f.plan.Phases.Recovery; 2*hit < size && recovery > 0 && x.to-x.from > recovery {
+		names = append(names, checker.HazardLongOutage)
+	}
+	return names
+}
+
+// brokersHitWith returns how many brokers had a fault of the same kind during a fault, including its own.
+func (f *brokerFailure) brokersHitWith(x *effectiveFault) int {
+	hit := map[string]bool{}
+	end := cmp.Or(x.to, max(x.from, f.first.T))
+	for _, other := range f.effective {
+		overlaps := other.from <= end && (other.to == 0 || other.to >= x.from)
+		if other.kind == x.kind && overlaps && other.hitsBroker() {
+			hit[other.links[0][0]] = true
+		}
+	}
+	return len(hit)
+}
