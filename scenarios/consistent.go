@@ -201,11 +201,16 @@ func (s Scenario) checkPhases() error {
 	if length >= every {
 		return s.contradiction("phases.quiet.for", "is %s, but a quiet window (a period without faults) begins every %s; make it shorter%s", form.FormatDuration(length), form.FormatDuration(every), s.defaultAdvice("phases.quiet.every", ", or set phases.quiet.every to more than its default"))
 	}
-	if recovery := s.phases.Recovery; recovery >= length && s.checksProgress() && (len(s.phases.Quiet) > 0 || len(s.groups()) > 0) {
+	if recovery := s.phases.Recovery; recovery >= length && s.checksProgress() && s.hasQuietWindow() {
 		return s.contradiction("phases.recovery", "is %s, but a quiet window lasts only %s, so progress could not be checked in it%s", form.FormatDuration(recovery), form.FormatDuration(length),
 			s.defaultAdvice("phases.quiet.for", "; that length is the default, so increase phases.quiet.for, and keep phases.quiet.every longer than it"))
 	}
 	return nil
+}
+
+// hasQuietWindow reports whether a plan that checks progress has a quiet window.
+func (s Scenario) hasQuietWindow() bool {
+	return len(s.phases.Quiet) > 0 || len(s.groups()) > 0 || s.listsEpisodes()
 }
 
 // checkRequirements rejects required properties that the scenario could never check, and
@@ -214,7 +219,7 @@ func (s Scenario) checkRequirements() error {
 	if slices.Contains(s.properties, checker.NotEarly) && !s.most.delaysMessages() {
 		return s.contradiction("properties", "include the not-early property, but no message is delayed: %s", s.delayAdvice())
 	}
-	if s.checksProgress() && len(s.phases.Quiet) == 0 && len(s.groups()) == 0 {
+	if s.checksProgress() && !s.hasQuietWindow() {
 		every, length := s.file.Number("phases.quiet.every"), s.file.Number("phases.quiet.for")
 		shorten := "phases.quiet.every"
 		if s.phases.Chaos <= 2*length { // phases.quiet.every must be longer than a window

@@ -21,7 +21,50 @@ type Episode struct {
 	Moment     string          `json:"moment,omitempty"`     // during, restart-inside, after or in-recovery; omitted for one blow without an impairment.
 	Victim     string          `json:"victim,omitempty"`     // leader, follower, one, majority, all or consumer; omitted for a single broker.
 	Channel    string          `json:"channel,omitempty"`    // The channel whose messages wait or are held.
+
+	Details EpisodeDetails `json:"details,omitzero"` // How the parts are carried out.
 }
+
+// EpisodeDetails says how the parts of an episode are carried out. A scenario that lists its episodes
+// has keys of the same names.
+type EpisodeDetails struct {
+	Broker   int    `json:"broker,omitempty"`    // The number of the victim "one".
+	Long     bool   `json:"long,omitempty"`      // Whether the partition, or else the outage, lasts beyond the recovery bound.
+	Error    string `json:"error,omitempty"`     // How writes fail: short-writes, one-short-write or full-disk.
+	AllFiles bool   `json:"all_files,omitempty"` // Whether writes or syncs fail in every file, and not only in those that hold messages.
+	Model    string `json:"model,omitempty"`     // The model of the first power loss.
+	Again    string `json:"again,omitempty"`     // When the second blow comes: when-ready, at-start, at-write, at-sync, at-read or reboot.
+}
+
+// The values of EpisodeDetails.Error.
+const shortWrites, oneShortWrite, fullDisk = "short-writes", "one-short-write", "full-disk"
+
+func writeErrors() []string { return []string{shortWrites, oneShortWrite, fullDisk} }
+
+// The values of EpisodeDetails.Again.
+const (
+	againWhenReady = "when-ready"
+	againAtStart   = "at-start"
+	againAtWrite   = "at-write"
+	againAtSync    = "at-sync"
+	againAtRead    = "at-read"
+	againReboot    = "reboot" // a power loss, as soon as the brokers are started
+)
+
+func secondBlows() []string {
+	return []string{againWhenReady, againAtStart, againAtWrite, againAtSync, againAtRead, againReboot}
+}
+
+// fileOperationOf returns the file operation at which a second blow comes, if it comes at one.
+func fileOperationOf(again string) (operation string, found bool) {
+	if !slices.Contains([]string{againAtWrite, againAtSync, againAtRead}, again) {
+		return "", false
+	}
+	return strings.TrimPrefix(again, "at-"), true
+}
+
+// hasChannel reports whether the episode's state of the queue is that of one channel.
+func (e Episode) hasChannel() bool { return e.Queue != faults.Empty && e.Queue != faults.Delayed }
 
 // The values of Episode.Impairment.
 const (

@@ -28,6 +28,7 @@ type drawnEpisode struct {
 // recipe says how an episode must be carried out.
 type recipe struct {
 	needed    bool
+	listed    bool        // The scenario gives the episode's details, so none is drawn.
 	outlasts  bool        // The partition, or else the outage, lasts beyond the recovery bound.
 	broker    int         // The number of the victim "one", or 0 for any.
 	failure   faults.Kind // The fault that fails writes.

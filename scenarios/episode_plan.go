@@ -27,10 +27,11 @@ const (
 )
 
 func episodeKeys() []form.Key {
-	return []form.Key{{
-		Path: episodesKey, Shape: form.Number, Lo: 0, Hi: maxEpisodes,
-		About: "The number of episodes that a seed draws in addition to those that test the hazards. With faults: hazards, the default is 20, or fewer for a system that restarts slowly. A scenario that lists its faults has episodes only with this key. They then run before its groups, and leave out what the seed's settings are documented not to survive.",
-	}}
+	count := form.Key{
+		Path: episodesKey, Shape: form.Number, OrList: true, Lo: 0, Hi: maxEpisodes,
+		About: "The number of episodes that a seed draws in addition to those that test the hazards. With faults: hazards, the default is 20, or fewer for a system that restarts slowly. A scenario that lists its faults has episodes only with this key. They then run before its groups, and leave out what the seed's settings are documented not to survive. In place of the number, a list gives exactly the episodes to run, and replaces the default faults.",
+	}
+	return append([]form.Key{count}, listedEpisodeKeys()...)
 }
 
 func omittedPartsKey(list string) form.Key {
@@ -51,14 +52,14 @@ func (s Scenario) hasEpisodes() bool {
 func (s Scenario) checkEpisodes() error {
 	switch {
 	case !s.hasEpisodes() || s.hasHazardFaults():
-		return nil
+		return s.checkListedEpisodes()
 	case s.isStandard() || s.SweepsFiles():
 		return s.contradiction(episodesKey, "needs a list of faults or faults: hazards, not faults: %s; remove it", s.file.Text("faults"))
 	}
 	if why := s.whyNoEpisodes(); why != "" {
 		return s.contradiction(episodesKey, "is set, %s", why)
 	}
-	return nil
+	return s.checkListedEpisodes()
 }
 
 // whyNoEpisodes returns a clause that says why the scenario cannot have episodes and what to do, or "".
@@ -103,7 +104,7 @@ func (s Scenario) crashLine() faultLine {
 }
 
 func (s Scenario) furtherEpisodes() int {
-	if s.hasKey(episodesKey) {
+	if s.hasKey(episodesKey) && s.file.Count(episodesKey) == 0 {
 		return int(s.file.Number(episodesKey))
 	}
 	return max(fewestFurther, int(furtherEpisodesFor/s.Target.TypicalRecovery()))
@@ -124,16 +125,24 @@ func (s Scenario) addEpisodes(seed uint64, p *Plan) *stepWriter {
 	// A failure of Pestle's own cluster is repeated in the simulator, which has no file operations.
 	isOwnCluster := Own(s.Target) && clustered(s.Target)
 	w.traces = !isOwnCluster && filePointsRunIn(s.selectedWorld(), s.Target) == nil
+	if s.listsEpisodes() {
+		s.writeListedEpisodes(seed, w)
+	} else {
+		s.writeDrawnEpisodes(seed, w)
+	}
+	p.Phases.Chaos = w.at + faults.Clearance
+	return w
+}
+
+func (s Scenario) writeDrawnEpisodes(seed uint64, w *stepWriter) {
 	w.space.plainDisks = s.keepsDisksPlain(seed, w.space)
-	channel := p.Workload.channelFor(heldChannel, slices.MinFunc)
+	channel := w.plan.Workload.channelFor(heldChannel, slices.MinFunc)
 	for i, e := range w.space.draw(seed, s.furtherEpisodes()) {
-		if e.Queue != faults.Empty && e.Queue != faults.Delayed {
+		if e.hasChannel() {
 			e.Channel = channel
 		}
 		w.write(e, stream(seed, []string{episodesKey, strconv.Itoa(i)}, "details"))
 	}
-	p.Phases.Chaos = w.at + faults.Clearance
-	return w
 }
 
 // keepsDisksPlain reports whether a seed leaves the impaired disks and the models of a power loss to its
@@ -164,7 +173,7 @@ func (s Scenario) addHandover(w *stepWriter, p *Plan) {
 			p.Phases.Chaos = max(p.Phases.Chaos, end)
 		}
 	}
-	if !slices.Contains(s.omittedParts, VictimConsumer) {
+	if !s.listsEpisodes() && !slices.Contains(s.omittedParts, VictimConsumer) {
 		w.at = p.Phases.Chaos + faults.Clearance
 		w.writeHandover(p.Workload.channelFor(handoverChannel, slices.MaxFunc), s.hasHazardFaults())
 		p.Phases.Chaos = w.at + faults.Clearance

@@ -25,14 +25,14 @@ type episodeSpace struct {
 	delays   bool          // The workload delays messages.
 	leftOut  []string      // The parts that the scenario omits or avoids.
 	groups   []string      // The groups of episodes that the seed runs.
-	thorough bool          // The scenario has "faults: hazards", which also strikes a broker whose settings are unsafe.
+	thorough bool          // The scenario has "faults: hazards" or lists its episodes, and so also strikes a broker whose settings are unsafe.
 
 	plainDisks bool // No episode impairs a disk, and no power loss has a model.
 }
 
 // episodeSpace returns the space of a plan with this workload, in the selected world.
 func (s Scenario) episodeSpace(w Workload, groups []string) episodeSpace {
-	x := episodeSpace{target: s.Target, leftOut: s.omittedParts, groups: groups, thorough: s.hasHazardFaults()}
+	x := episodeSpace{target: s.Target, leftOut: s.omittedParts, groups: groups, thorough: s.hasHazardFaults() || s.listsEpisodes()}
 	x.delays = w.delaysMessages() && !x.isFragile(target.FragileDelay)
 	kinds := append(blows(), faults.DiskWriteShort, faults.DiskFull, faults.FsyncError, faults.DiskSlow, faults.Partition)
 	x.injects = slices.DeleteFunc(kinds, func(kind faults.Kind) bool { return !s.canHitBrokers(kind) })

@@ -71,6 +71,7 @@ func (w *stepWriter) add(f faults.Fault, targets ...string) {
 
 func (w *stepWriter) begin(e drawnEpisode, r *random.Stream) {
 	w.drawnEpisode, w.random = e, r
+	w.Details.Long = w.Details.Long || e.outlasts
 	w.plan.Episodes = append(w.plan.Episodes, e.Episode)
 }
 
@@ -97,6 +98,7 @@ func (w *stepWriter) write(e drawnEpisode, r *random.Stream) {
 		w.await(when(faults.Healed, 0, stepWithin), when(faults.Acks, enoughMessages, briefWithin))
 		w.add(faults.Fault{Kind: faults.Kill, For: w.downtime(), Maybe: true}, victims...)
 	}
+	w.plan.Episodes[len(w.plan.Episodes)-1].Details = w.Details
 }
 
 // drawVictims returns the targets of the blow. A lagging replica is the first follower, so the majority
@@ -113,10 +115,15 @@ func (w *stepWriter) drawVictims() []string {
 		}
 		return []string{pick(w.random, roles[1:])}
 	case victimOne:
-		return []string{BrokerName(cmp.Or(w.broker, 1+int(w.random.Below(int64(t.Size())))))}
+		drawn := 1 + int(w.random.Below(int64(t.Size())))
+		w.Details.Broker = cmp.Or(w.Details.Broker, w.broker, drawn)
+		return []string{BrokerName(w.Details.Broker)}
 	case victimMajority:
 		if w.Impairment == laggingReplica {
 			return slices.Delete(roles, 1, 2)[:majority(t.Size())]
+		}
+		if !w.space.seesLeader() {
+			roles = brokers
 		}
 		return drawSubset(w.random, roles, majority(t.Size()))
 	}
@@ -206,14 +213,12 @@ func (w *stepWriter) impairment(victims []string) (f faults.Fault, targets []str
 	met = []faults.Condition{when(faults.Sends, enoughMessages, briefWithin)}
 	switch w.Impairment {
 	case failingWrites:
-		f.Kind, f.Files = w.failure, faults.MessageFiles
-		if f.Kind == "" {
-			f.Kind = pick(w.random, w.writeFailures())
-		}
-		if f.Kind == faults.DiskWriteShort {
-			f.Count = always
-		}
-		if f.Kind == faults.DiskWriteShort && w.Moment == justAfter && (w.once || w.random.Permille(500)) {
+		f.Kind, f.Count, f.Files = faults.DiskWriteShort, always, faults.MessageFiles
+		w.Details.Error = w.drawWriteError()
+		switch w.Details.Error {
+		case fullDisk:
+			f.Kind, f.Count = faults.DiskFull, 0
+		case oneShortWrite:
 			f.Count = 1
 		}
 	case failingSyncs:
@@ -223,10 +228,30 @@ func (w *stepWriter) impairment(victims []string) (f faults.Fault, targets []str
 	default:
 		return w.isolation(victims)
 	}
-	if w.hasDiskErrors() && w.Moment == restartInside && (w.Queue == faults.Empty || w.random.Permille(500)) {
-		f.Files = "" // a start also writes other files, and syncs directories
+	if !w.listed && w.hasDiskErrors() && w.Moment == restartInside { // a start also writes other files, and syncs directories
+		w.Details.AllFiles = w.Queue == faults.Empty || w.random.Permille(500)
+	}
+	if w.Details.AllFiles {
+		f.Files = ""
 	}
 	return f, victims, met
+}
+
+func (w *stepWriter) drawWriteError() string {
+	if w.listed {
+		return cmp.Or(w.Details.Error, shortWrites)
+	}
+	kind := w.failure
+	if kind == "" {
+		kind = pick(w.random, w.writeFailures())
+	}
+	switch {
+	case kind == faults.DiskFull:
+		return fullDisk
+	case w.Moment == justAfter && (w.once || w.random.Permille(500)):
+		return oneShortWrite
+	}
+	return shortWrites
 }
 
 func (w *stepWriter) writeFailures() []faults.Kind {
@@ -244,12 +269,12 @@ func (w *stepWriter) isolation(victims []string) (f faults.Fault, targets []stri
 	switch {
 	case w.Impairment == laggingReplica:
 		return f, []string{faults.Follower(1)}, []faults.Condition{when(faults.Acks, 4*enoughMessages, within)}
-	case !w.space.seesLeader() && w.outlasts: // no election can be seen to end
+	case !w.space.seesLeader() && w.Details.Long: // no election can be seen to end
 		f.For = beyondBound + 4*second
 		return f, victims[:1], []faults.Condition{when(faults.Healed, 0, beyondBound)}
 	case !w.space.seesLeader():
 		return f, victims[:1], []faults.Condition{when(faults.Acks, 4*enoughMessages, within)}
-	case w.outlasts:
+	case w.Details.Long:
 		f.For = within
 		return f, []string{faults.Leader}, nil
 	}
@@ -261,20 +286,29 @@ func (w *stepWriter) downtime() int64 { return w.random.Between(20, 300) * milli
 func (w *stepWriter) blow() faults.Fault {
 	f := faults.Fault{Kind: w.Blow, For: w.downtime()}
 	if w.Blow == faults.PowerLoss {
-		models := w.space.powerLossModels()
-		f.Model = pick(w.random, models)
-		if slices.Contains(models, w.model) {
-			f.Model = w.model
-		}
+		f.Model = w.drawModel()
+		w.Details.Model = cmp.Or(w.Details.Model, f.Model)
 	}
 	return f
+}
+
+func (w *stepWriter) drawModel() string {
+	if w.listed {
+		return w.Details.Model
+	}
+	models := w.space.powerLossModels()
+	drawn := pick(w.random, models)
+	if slices.Contains(models, w.model) {
+		return w.model
+	}
+	return drawn
 }
 
 func (w *stepWriter) strike(victims []string) {
 	f := w.blow()
 	failsOver := w.Victim == victimLeader && w.Impairment == "" && w.Moment == ""
 	switch {
-	case w.outlasts && w.Impairment == "":
+	case w.Details.Long && w.Impairment == "":
 		f.For = w.plan.Phases.Recovery + 2*second + slowestStart
 	case failsOver:
 		f.For = min(w.plan.Phases.Recovery, longestIsolation)
@@ -290,15 +324,17 @@ func (w *stepWriter) strike(victims []string) {
 func (w *stepWriter) strikeInRecovery(victims []string) {
 	again := w.blow()
 	again.Maybe = true
-	namesBrokers := !faults.IsSelector(victims[0])
-	canCut := w.Blow != faults.Stop && !w.space.target.Existing()
-	switch {
-	case w.reboots:
+	w.Details.Again = w.drawSecondBlow(victims)
+	switch operation, atFileOperation := fileOperationOf(w.Details.Again); {
+	case w.Details.Again == againReboot:
+		if !w.listed {
+			w.Details.Model = w.space.powerLossModels()[0]
+		}
 		w.await(when(faults.Restarted, 0, stepWithin))
-		w.add(faults.Fault{Kind: faults.PowerLoss, Model: w.space.powerLossModels()[0], For: w.downtime(), Maybe: true}, victims...)
-	case w.traces && namesBrokers && (w.atWriting || w.random.Permille(700)):
-		w.addAtFileOperation(again, victims)
-	case canCut && (w.atWriting || w.random.Permille(500)):
+		w.add(faults.Fault{Kind: faults.PowerLoss, Model: w.Details.Model, For: w.downtime(), Maybe: true}, victims...)
+	case atFileOperation:
+		w.addAtFileOperation(again, operation, victims)
+	case w.Details.Again == againAtStart:
 		cuts := w.random.Between(1, 2)
 		for i := range w.faults {
 			if f := &w.faults[i]; f.Episode == len(w.plan.Episodes) && f.Kind == w.Blow && f.OnBroker() {
@@ -311,11 +347,25 @@ func (w *stepWriter) strikeInRecovery(victims []string) {
 	}
 }
 
-func (w *stepWriter) addAtFileOperation(f faults.Fault, victims []string) {
-	operation := "write"
-	if !w.atWriting {
-		operation = pick(w.random, []string{"write", "write", "sync", "sync", "read"})
+func (w *stepWriter) drawSecondBlow(victims []string) string {
+	canTrace := w.traces && !faults.IsSelector(victims[0])
+	canCut := w.Blow != faults.Stop && !w.space.target.Existing()
+	switch {
+	case w.listed:
+		return cmp.Or(w.Details.Again, againWhenReady)
+	case w.reboots:
+		return againReboot
+	case canTrace && w.atWriting:
+		return againAtWrite
+	case canTrace && w.random.Permille(700):
+		return pick(w.random, []string{againAtWrite, againAtWrite, againAtSync, againAtSync, againAtRead})
+	case canCut && (w.atWriting || w.random.Permille(500)):
+		return againAtStart
 	}
+	return againWhenReady
+}
+
+func (w *stepWriter) addAtFileOperation(f faults.Fault, operation string, victims []string) {
 	files := faults.MessageFiles
 	if operation == "write" && w.space.isFragile(target.FragileWrite) { // the blow could leave half a message, as a failed write does
 		files = "*"

@@ -57,10 +57,10 @@ func (s Scenario) hazardChannels() (added []string) {
 	return added
 }
 
-// testSecondLeases makes the consumers of "faults: hazards" ignore a message twice, because a broker
-// may keep the lease of a redelivery in another way than the first one.
+// testSecondLeases makes the consumers of "faults: hazards" and of listed episodes ignore a message twice,
+// because a broker may keep the lease of a redelivery in another way than the first one.
 func (s Scenario) testSecondLeases(p *Plan) {
-	if !s.hasHazardFaults() {
+	if !s.hasHazardFaults() && !s.listsEpisodes() {
 		return
 	}
 	for i := range p.Workload.Consumers {
@@ -100,7 +100,8 @@ func (s Scenario) isHazardLine(f faultLine) bool {
 func (s Scenario) withHazardOmissions() Scenario {
 	asRoot := s
 	asRoot.unprivileged = false
-	if s.hasEpisodes() && s.lacksRootIn(s.selectedWorld()) && asRoot.episodeSpace(s.most, nil).needsRoot() {
+	drawsEpisodes := s.hasEpisodes() && !s.listsEpisodes()
+	if drawsEpisodes && s.lacksRootIn(s.selectedWorld()) && asRoot.episodeSpace(s.most, nil).needsRoot() {
 		s.knownOmissions = append(slices.Clone(s.knownOmissions), forLackOfRoot())
 	}
 	return s

@@ -366,6 +366,9 @@ func addDefaults(root *form.Node) error {
 	if !hasProject(root) && root.At("target").At("running") != nil {
 		rest += defaultProxyFaults
 	}
+	if listed, _ := root.At(episodesKey).Items(); len(listed) > 0 {
+		rest = defaultChannels + defaultSharedChannel + listedEpisodesDefaults
+	}
 	return complete(root, rest)
 }
 

@@ -44,7 +44,7 @@ func (s Scenario) Notes() (notes []string) {
 // them. A plan does not record these.
 func (s Scenario) Gaps() (gaps []gap.Gap) {
 	lines := s.faults
-	if s.hasEpisodes() {
+	if s.hasEpisodes() && !s.listsEpisodes() {
 		lines = append(slices.Clone(lines), s.crashLine())
 	}
 	for _, f := range lines {

@@ -136,6 +136,10 @@ func orWords(schema object, words []string) object {
 func valueSchema(k form.Key) object {
 	text := func(form string) object { return object{{"type", "string"}, {"pattern", form}} }
 	whole := object{{"type", "integer"}, {"minimum", k.Lo}, {"maximum", k.Hi}}
+	if k.OrList && k.Shape == form.Number {
+		k.Shape, k.Lo = form.List, 1
+		return object{{"anyOf", []object{whole, valueSchema(k)}}}
+	}
 	switch k.Shape {
 	case form.Map:
 		if k.OrList {

@@ -18,7 +18,7 @@ func (r *Record) SetEpisodes(list []reports.Episode) {
 	r.Episodes = nil
 	for _, e := range list {
 		if e.Tested() {
-			e.Channel = ""
+			e.Channel, e.Details = "", scenarios.EpisodeDetails{}
 			r.Episodes = append(r.Episodes, e.Episode)
 		}
 	}

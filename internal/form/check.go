@@ -109,7 +109,7 @@ func (v Values) checkKey(n *Node, path string, k Key) error {
 	}
 	if k.OrList && n.kind == sequence {
 		if len(n.items) == 0 {
-			return fmt.Errorf("%s: %s is an empty list; add an item, or write one mapping of keys", n.where, path)
+			return fmt.Errorf("%s: %s is an empty list; add an item, or write %s", n.where, path, k.wantedInPlaceOfList())
 		}
 		k.Shape = List
 	}

@@ -61,7 +61,7 @@ type Key struct {
 	Mapping  string // For the shape Choice, the required key of a mapping that is also allowed, or "". Such a mapping reads as this word.
 	Prefix   string // For the shape Choice, a prefix that makes any slug after it an allowed value.
 	Phrase   string // For the shape Choice, a description of the values with a space, which are then allowed too. The caller checks them.
-	OrList   bool   // For the shape Map, whether a List of Lo to Hi mappings is allowed too. Their keys are under Path[].
+	OrList   bool   // For the shapes Map and Number, whether a List of Lo to Hi mappings is allowed too. Their keys are under Path[].
 	Verbatim bool   // Whether a choice that YAML reads as a number or boolean needs no quotes.
 }
 
@@ -145,6 +145,13 @@ func (s Shape) longest() int {
 	return 0
 }
 
+func (k Key) wantedInPlaceOfList() string {
+	if k.Shape == Number {
+		return "a number"
+	}
+	return "one mapping of keys"
+}
+
 // Wanted describes the values that the key accepts, for error messages.
 func (k Key) Wanted() string {
 	switch k.Shape {
@@ -185,6 +192,9 @@ func (k Key) Wanted() string {
 	case Address:
 		return "host:port"
 	case Number:
+		if k.OrList {
+			return "a whole number, " + k.Bounds() + ", or a list of mappings"
+		}
 		return "a whole number, " + k.Bounds()
 	case Numbers:
 		return "a whole number or a range such as 2..5, " + k.Bounds()

@@ -75,11 +75,11 @@ func Mappings(table form.Table) []Mapping {
 	all := []Mapping{mapping("Top level", "")}
 	for _, k := range table {
 		switch {
-		case k.OrList:
+		case k.OrList && k.Shape == form.Map:
 			all = append(all, mapping("`"+k.Path+"`", k.Path), mapping("`"+k.Path+"`: each item", k.Path+"[]"))
 		case k.Shape == form.Map, k.Mapping != "":
 			all = append(all, mapping("`"+k.Path+"`", k.Path))
-		case k.Shape == form.List:
+		case k.Shape == form.List, k.OrList:
 			all = append(all, mapping("`"+k.Path+"`: each item", k.Path+"[]"))
 		}
 	}
@@ -104,6 +104,9 @@ func WriteKeys(b *bytes.Buffer, keys []form.Key) {
 
 // Briefly describes the values that k accepts in a few words, for a table in the docs.
 func Briefly(k form.Key) string {
+	if k.OrList && k.Shape == form.Number {
+		return k.Bounds() + ", or list of mappings, see below"
+	}
 	switch k.Shape {
 	case form.Map:
 		if k.OrList {

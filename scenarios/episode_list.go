@@ -1,0 +1,190 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pestle/faults"
+	"pestle/internal/form"
+)
+
+// This file handles a scenario that lists its episodes, instead of leaving them to the seed.
+
+// listedEpisodesDefaults gives such a scenario no other faults, and no time for them.
+const listedEpisodesDefaults = "faults: []\nphases: {chaos: 1s}\n"
+
+func listedEpisodeKeys() []form.Key {
+	choice := func(name string, choices []string, about string) form.Key {
+		return form.Key{Path: episodesKey + "[]." + name, Shape: form.Choice, Choices: without(choices, ""), About: about}
+	}
+	blow := choice("blow", asWords(blows()), "The fault that strikes the victim.")
+	blow.Required = true
+	queue := choice("queue", asWords(queueStates()), "The state of the messages at the blow.")
+	queue.Default = string(faults.Waiting)
+	onOrOff := []string{"off", "on"}
+	return []form.Key{
+		queue,
+		choice("impairment", impairments(), "What hinders the brokers before the blow. The default is nothing."),
+		blow,
+		choice("moment", moments(), "When the blow comes. With an impairment, the default is during. Without one, only in-recovery is allowed, which adds a second blow."),
+		choice("victim", victims(), "Who gets the blow. In a cluster, the default is all. With consumer, the last episode kills a consumer that holds messages."),
+		{Path: episodesKey + "[].channel", Shape: form.Name, About: "The channel whose messages wait or are held. The default is the channel with the fewest consumers, or with the most if the victim is consumer."},
+		{Path: episodesKey + "[].broker", Shape: form.Number, Lo: 1, Hi: maxListedBroker, About: "The number of the victim one. By default the seed draws it."},
+		choice("long", onOrOff, "Whether the partition, or else the outage, lasts beyond phases.recovery."),
+		choice("error", writeErrors(), "How the writes of failing-writes fail. The default is short-writes."),
+		choice("all_files", onOrOff, "Whether failing writes or syncs hit every file, and not only those that hold messages."),
+		choice("model", []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal}, "The model of the episode's power losses. By default they have none."),
+		choice("again", secondBlows(), "When the second blow of in-recovery comes: at a file operation on messages, just after the start, or once the victim is ready, which is the default. With reboot, it is a power loss at the start."),
+	}
+}
+
+// maxListedBroker bounds the key broker. The size of the cluster bounds it further.
+const maxListedBroker = 99
+
+func asWords[T ~string](list []T) (words []string) {
+	for _, item := range list {
+		words = append(words, string(item))
+	}
+	return words
+}
+
+func (s Scenario) listsEpisodes() bool {
+	return s.file.Count(episodesKey) > 0 && s.hasEpisodes() && !s.hasHazardFaults()
+}
+
+// listedEpisode returns an item of the key episodes with its defaults.
+func (s Scenario) listedEpisode(i int, load Workload) Episode {
+	at := form.Join(episodesKey, strconv.Itoa(i)) + "."
+	text := func(key string) string { return s.file.Text(at + key) }
+	e := Episode{
+		Queue: faults.Evidence(text("queue")), Impairment: text("impairment"), Blow: faults.Kind(text("blow")),
+		Moment: text("moment"), Victim: text("victim"), Channel: text("channel"),
+		Details: EpisodeDetails{Long: text("long") == "on", Error: text("error"), AllFiles: text("all_files") == "on", Model: text("model"), Again: text("again")},
+	}
+	if s.hasKey(at + "broker") {
+		e.Details.Broker = int(s.file.Number(at + "broker"))
+	}
+	if e.Impairment != "" {
+		e.Moment = cmp.Or(e.Moment, during)
+	}
+	if clustered(s.Target) {
+		e.Victim = cmp.Or(e.Victim, victimAll)
+	}
+	switch {
+	case e.Victim == VictimConsumer:
+		e.Channel = cmp.Or(e.Channel, load.channelFor(handoverChannel, slices.MaxFunc))
+	case e.hasChannel():
+		e.Channel = cmp.Or(e.Channel, load.channelFor(heldChannel, slices.MinFunc))
+	}
+	if !clustered(s.Target) && e.Victim == victimAll {
+		e.Victim = ""
+	}
+	return e
+}
+
+// writeListedEpisodes writes the faults of each item of the key episodes.
+func (s Scenario) writeListedEpisodes(seed uint64, w *stepWriter) {
+	for i := range s.file.Count(episodesKey) {
+		e := s.listedEpisode(i, w.plan.Workload)
+		if e.Victim == VictimConsumer {
+			w.writeHandover(e.Channel, true)
+			continue
+		}
+		w.write(drawnEpisode{e, recipe{needed: true, listed: true}}, stream(seed, []string{episodesKey, strconv.Itoa(i)}, "details"))
+	}
+}
+
+// checkListedEpisodes returns an error if a listed episode cannot be carried out at some size of the cluster.
+func (s Scenario) checkListedEpisodes() error {
+	count := s.file.Count(episodesKey)
+	if count > 0 && s.hasHazardFaults() && !s.fromCommandLine("faults") {
+		return s.contradiction(episodesKey, "is a list, but faults: hazards draws the episodes; remove one of them")
+	}
+	if !s.listsEpisodes() {
+		return nil
+	}
+	if len(s.most.durableChannels()) == 0 {
+		return s.contradiction(episodesKey, "need a channel that keeps its messages; add one that is not ephemeral")
+	}
+	for _, nodes := range s.nodes {
+		sized := s.withNodes(nodes)
+		for i := range count {
+			e := sized.listedEpisode(i, s.most)
+			key, why := sized.whyNotListed(e, i == count-1)
+			if why == "" {
+				key, why = e.misplacedDetail(sized.Target.Size())
+			}
+			if why != "" {
+				return s.contradiction(form.Join(episodesKey, strconv.Itoa(i))+"."+key, "%s", why)
+			}
+		}
+	}
+	return nil
+}
+
+// whyNotListed returns a key of an episode and what is wrong with it, or "".
+func (s Scenario) whyNotListed(e Episode, isLast bool) (key, why string) {
+	x := s.episodeSpace(s.most, nil)
+	allowed := append(x.victims(), VictimConsumer)
+	if clustered(s.Target) {
+		allowed = append(allowed, victimOne, victimMajority)
+	}
+	handover := Episode{Queue: faults.Held, Blow: faults.Kill, Victim: VictimConsumer, Channel: e.Channel}
+	channels := s.most.durableChannels()
+	switch {
+	case !clustered(s.Target) && !slices.Contains(allowed, e.Victim):
+		return "victim", "is " + e.Victim + ", but the target has one broker; remove it"
+	case !slices.Contains(allowed, e.Victim):
+		return "victim", "is " + e.Victim + ", but Pestle cannot see this system's leader; write one, majority or all"
+	case e.Victim == VictimConsumer && e != handover:
+		return "victim", "is consumer; write {queue: held, blow: kill, victim: consumer}, to which only a channel can be added"
+	case e.Victim == VictimConsumer && !isLast:
+		return "victim", "is consumer, and that consumer may never return; make this the last episode"
+	case e.Channel != "" && !e.hasChannel():
+		return "channel", "does not apply to the queue " + string(e.Queue) + "; remove it"
+	case e.Channel != "" && !slices.Contains(channels, e.Channel):
+		return "channel", "is " + e.Channel + "; allowed: " + strings.Join(channels, ", ")
+	case e.Queue == faults.Delayed && !s.most.delaysMessages():
+		return "queue", "is delayed, but no message is delayed: " + s.delayAdvice()
+	case e.cutsLinks() && !clustered(s.Target):
+		return "impairment", "is " + e.Impairment + ", but the target has one broker; remove it"
+	case e.Impairment == laggingReplica && !x.seesLeader():
+		return "impairment", "is " + e.Impairment + ", but Pestle cannot see this system's leader; write partition"
+	case !e.makesSense():
+		return "blow", "is " + string(e.Blow) + ", and the parts do not fit together: a moment other than in-recovery needs an impairment, a pause cannot meet a disk error or a restart, and an empty queue meets an impairment only with restart-inside"
+	}
+	return "", ""
+}
+
+// misplacedDetail returns the key of a detail that the episode's parts have no use for, and why.
+func (e Episode) misplacedDetail(brokers int) (key, why string) {
+	d := e.Details
+	cutsPower := e.Blow == faults.PowerLoss || d.Again == againReboot
+	_, atFileOperation := fileOperationOf(d.Again)
+	namesBrokers := slices.Contains([]string{"", victimOne, victimAll}, e.Victim)
+	switch {
+	case d.Broker != 0 && e.Victim != victimOne:
+		return "broker", "applies only to victim: one"
+	case d.Broker > brokers:
+		return "broker", "is " + strconv.Itoa(d.Broker) + ", but the cluster has " + counted(int64(brokers), "broker")
+	case d.Long && e.Impairment != "" && e.Impairment != partitioned:
+		return "long", "applies only to a partition, or to an episode without an impairment"
+	case d.Error != "" && e.Impairment != failingWrites:
+		return "error", "applies only to impairment: " + failingWrites
+	case d.AllFiles && !e.hasDiskErrors():
+		return "all_files", "applies only to " + failingWrites + " and " + failingSyncs
+	case d.Model != "" && !cutsPower:
+		return "model", "applies only to a power loss"
+	case d.Again != "" && e.Moment != inRecovery:
+		return "again", "applies only to moment: " + inRecovery
+	case atFileOperation && !namesBrokers:
+		return "again", "is " + d.Again + ", which needs the victim one or all"
+	case d.Again == againAtStart && e.Blow == faults.Stop:
+		return "again", "is " + d.Again + ", which needs a kill or a power loss"
+	}
+	return "", ""
+}
