@@ -43,9 +43,13 @@
 //
 // Run first looks for a failure of Pestle's broker in the simulator, and shrinks it there.
 //
-// With real processes, the search begins without the faults that had no effect in the recorded
-// run or came after its violation. It then keeps only the side topic of the violation, tries the few
-// faults closest to the harm, and removes faults before anything else.
+// # Real processes
+//
+// A search with real processes has other steps, because it can afford only tens of runs. It tries the
+// suspected episode or fault alone, and then with those before it. It removes idle time, episodes
+// and parts of episodes, and runs candidates side by side. A lost message is the same failure under
+// any fingerprint if it follows the same kind of fault. Run passes each candidate through a scenario
+// file, so the file that it saves is the one whose rate of failure was measured.
 //
 // # Noise
 //
@@ -57,7 +61,7 @@
 //
 // # Determinism
 //
-// The search tries candidates one at a time and depends only on their outcomes. The same
+// In a world that repeats, the search tries candidates one at a time and depends only on their outcomes. The same
 // plan, noise and oracle give the same result unless the CPU budget runs out first, in
 // which case Result.Complete is false.
 package shrink

@@ -40,6 +40,7 @@ func clonePlan(p scenarios.Plan) scenarios.Plan {
 	}
 	p.Properties = slices.Clone(p.Properties)
 	p.Claims = slices.Clone(p.Claims)
+	p.Episodes = slices.Clone(p.Episodes)
 	return p
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/reports"
 	"pestle/scenarios"
 )
 
@@ -15,33 +16,24 @@ import (
 // mostSuspects is the number of episodes that are tried alone before the search tries sets of them.
 const mostSuspects = 3
 
-// timeline holds when things happened in a run, as history timestamps.
+// timeline holds when the faults happened in a run, as history timestamps.
 type timeline struct {
-	episodeEnds map[int]int64         // by the episode's number
-	faults      map[int]faults.Window // by the fault's number, from its first effect to its end
-	acks        map[string]int64      // by the message's id; only in a run with episodes
+	faults map[int]faults.Window // by the fault's number, from its first effect to its end
 }
 
 func (t *timeline) observe(e *history.Event) {
-	if e.Ev == history.Note && e.What == history.NoteEpisodeBegan && t.acks == nil {
-		*t = timeline{episodeEnds: map[int]int64{}, faults: map[int]faults.Window{}, acks: map[string]int64{}}
-	}
-	if t.acks == nil {
+	if e.Ev != history.Fault {
 		return
 	}
-	switch end, endsEpisode := e.EpisodeEnd(); {
-	case endsEpisode:
-		t.episodeEnds[end.Number] = e.T
-	case e.Ev == history.Ack:
-		t.acks[e.ID] = e.T
-	case e.Ev == history.Fault:
-		span, known := t.faults[e.Ref]
-		if !known {
-			span.From = e.T
-		}
-		span.To = e.T
-		t.faults[e.Ref] = span
+	if t.faults == nil {
+		t.faults = map[int]faults.Window{}
 	}
+	span, known := t.faults[e.Ref]
+	if !known {
+		span.From = e.T
+	}
+	span.To = e.T
+	t.faults[e.Ref] = span
 }
 
 // episodesOf lists the numbers of the episodes that still have a fault in a plan.
@@ -63,8 +55,9 @@ func (s *search) fewerEpisodes(ctx context.Context) {
 	tryOnly := func(kept ...int) bool {
 		return s.try(ctx, keepFaults(base.plan, base.trial, func(f faults.Fault) bool { return f.Episode == 0 || slices.Contains(kept, f.Episode) }))
 	}
-	for _, suspect := range base.suspectedEpisodes() {
-		if tryOnly(suspect) {
+	suspects := base.suspects()
+	for _, suspect := range suspects[:min(len(suspects), mostSuspects)] {
+		if tryOnly(suspect.Episode) {
 			return
 		}
 	}
@@ -77,26 +70,12 @@ func (s *search) fewerEpisodes(ctx context.Context) {
 	})
 }
 
-// suspectedEpisodes returns the episodes that may have done the harm, the most suspicious first. For a
-// violation that names a message, these are the first ones after its ack, unless they came after the
-// violation. Otherwise they are the last ones before the violation.
-func (b best) suspectedEpisodes() []int {
-	times, violation := b.trial.times, b.symptom.Violation
-	all := episodesOf(b.plan)
-	endedBy := func(t int64) func(int) bool {
-		return func(number int) bool { end, ended := times.episodeEnds[number]; return ended && end < t }
+// suspects returns the faults that may have done the harm, the most suspicious first.
+func (b best) suspects() []reports.Suspect {
+	if b.trial.suspects == nil {
+		return nil
 	}
-	before := 0
-	for before < len(all) && endedBy(violation.T)(all[before]) {
-		before++
-	}
-	suspects := all[:min(before+1, len(all))]
-	if acked, known := times.acks[violation.ID]; known {
-		suspects = slices.DeleteFunc(suspects, endedBy(acked))
-	} else {
-		slices.Reverse(suspects)
-	}
-	return suspects[:min(len(suspects), mostSuspects)]
+	return b.trial.suspects.Of(b.symptom.Property, b.symptom.Violation, b.plan.Faults)
 }
 
 // replaceEpisodes tries to give the faults of the episodes the times at which they happened. The

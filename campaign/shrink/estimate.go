@@ -10,9 +10,11 @@ type Estimate struct {
 	World  string
 	OneRun time.Duration // how long the failing run took; smaller plans take less
 	Runs   int           // rough number of runs, unless the budget ends the search earlier
+
+	Within time.Duration // the limit on the elapsed time, or 0
 }
 
-// expectedRuns returns the rough number of runs that shrink a plan with real processes. Halving the
+// expectedRuns returns the rough number of runs that shrink a plan in the vm world. Halving the
 // faults takes about two candidates each time, and the other steps try about a dozen.
 func expectedRuns(faults int, accept Acceptance) int {
 	const otherCandidates = 12

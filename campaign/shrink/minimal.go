@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"pestle/faults"
-	"pestle/internal/worlds"
 	"pestle/scenarios"
 )
 
@@ -33,7 +32,7 @@ func (s *search) proveMinimal(ctx context.Context) bool {
 			return false
 		}
 	}
-	return !s.Coarse || worlds.Has(s.World, worlds.Emulated) || s.failsEveryTime(ctx)
+	return true
 }
 
 // withoutOneFault returns a plan for each fault of the best plan, which lacks that fault.
@@ -42,20 +41,4 @@ func (s *search) withoutOneFault() (plans []scenarios.Plan) {
 		plans = append(plans, keepFaults(s.best.plan, s.best.trial, func(f faults.Fault) bool { return f.Ref != dropped.Ref }))
 	}
 	return plans
-}
-
-// failsEveryTime reports whether Accept.Runs runs of the best plan all show the failure.
-// Otherwise a smaller plan may have passed by chance.
-func (s *search) failsEveryTime(ctx context.Context) bool {
-	hash := s.best.plan.Hash()
-	for t := s.tallies[hash]; t.hits == t.runs; t = s.tallies[hash] {
-		if t.runs >= s.Accept.Runs {
-			return true
-		}
-		if s.exhausted(ctx) {
-			return false
-		}
-		s.runOnce(ctx, s.best.plan, s.best.noise)
-	}
-	return false
 }

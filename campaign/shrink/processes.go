@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
+	"sync/atomic"
 
 	"pestle/campaign"
 	"pestle/history"
@@ -42,6 +42,11 @@ func runCandidate(ctx context.Context, plan scenarios.Plan, o campaign.Options) 
 		return Trial{}, ctx.Err()
 	}
 	result, err := campaign.Run(ctx, plan, o)
+	return trialOf(ctx, o.Dir, result, err)
+}
+
+// trialOf returns the outcome of a candidate's run.
+func trialOf(ctx context.Context, dir string, result campaign.Result, err error) (Trial, error) {
 	switch {
 	case err != nil:
 		return Trial{}, err
@@ -50,7 +55,7 @@ func runCandidate(ctx context.Context, plan scenarios.Plan, o campaign.Options) 
 	case result.Run.HarnessError != "":
 		return Trial{}, errors.New(result.Run.HarnessError)
 	}
-	return readTrial(o.Dir, result)
+	return readTrial(dir, result)
 }
 
 // candidatesName is the folder in the output directory that holds runs until the search ends.
@@ -59,40 +64,30 @@ const candidatesName = "candidates"
 // keptRuns runs candidates in a world that does not repeat, and keeps the failing ones. The best
 // run becomes the result, so nothing has to fail once more after an interruption.
 type keptRuns struct {
-	options campaign.Options // those of the result; Dir is the output directory
-	made    int              // the number of runs so far
-	failed  []string         // the directories of the runs that may still become the result
+	job  job          // that of the result; Dir is the output directory
+	made atomic.Int64 // the number of runs so far
 
 	ownsOutput bool // the output directory did not exist before the search
 }
 
-// try is an Oracle.
+// try is an Oracle that is safe for concurrent use.
 func (k *keptRuns) try(ctx context.Context, plan scenarios.Plan, _ uint64) (Trial, error) {
-	k.made++
-	o := k.options
-	o.Dir = filepath.Join(o.Dir, candidatesName, fmt.Sprint(k.made), filepath.Base(o.Dir))
-	trial, err := runCandidate(ctx, plan, o)
+	j := k.job
+	j.Plan, j.Dir = plan.Canonical(), filepath.Join(j.Dir, candidatesName, fmt.Sprint(k.made.Add(1)), filepath.Base(j.Dir))
+	result, err := j.run(ctx)
+	trial, err := trialOf(ctx, j.Dir, result, err)
 	if err != nil || len(Symptoms(trial.Verdict)) == 0 {
-		return trial, errors.Join(err, os.RemoveAll(o.Dir))
+		return trial, errors.Join(err, os.RemoveAll(j.Dir))
 	}
-	trial.dir = o.Dir
-	k.failed = append(k.failed, o.Dir)
+	trial.dir = j.Dir
 	return trial, nil
-}
-
-// keepOnly frees the disk space of all runs but the best one.
-func (k *keptRuns) keepOnly(best Trial) {
-	for _, dir := range slices.DeleteFunc(k.failed, func(dir string) bool { return dir == best.dir }) {
-		_ = os.RemoveAll(dir) // close tries again
-	}
-	k.failed = []string{best.dir}
 }
 
 // close removes the candidates, and the output directory if it has no result.
 func (k *keptRuns) close() {
-	_ = os.RemoveAll(filepath.Join(k.options.Dir, candidatesName)) // best effort: the result is complete without it
+	_ = os.RemoveAll(filepath.Join(k.job.Dir, candidatesName)) // best effort: the result is complete without it
 	if k.ownsOutput {
-		_ = os.Remove(k.options.Dir) // fails unless it is empty
+		_ = os.Remove(k.job.Dir) // fails unless it is empty
 	}
 }
 
@@ -128,7 +123,7 @@ func readTrial(dir string, result campaign.Result) (Trial, error) {
 	for _, symptom := range Symptoms(result.Verdict) {
 		named[symptom.Violation.ID] = true
 	}
-	var watch Watch
+	watch := watchWithSuspects()
 	acked := map[string]int64{}
 	err := stream.Walk(dir, func(e *history.Event) error {
 		watch.Observe(*e)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"pestle/campaign/rate"
 	"pestle/internal/document"
 	"pestle/internal/format"
 	"pestle/internal/worlds"
@@ -47,6 +48,8 @@ const ReportSchema = 1
 //	cpu           CPU time used, in ns
 //	complete      false if the search ran out of time
 //	minimal       true if every remaining fault was shown to be needed
+//	rate          with real processes, the runs of the smallest plan (n) and those that failed (k); otherwise absent
+//	scenario      the name of the scenario file that has the smallest plan; absent if there is none
 //	others        other failures found during the search
 //	broken        number of runs that ended in a harness error
 //	broken_first  the first harness error; absent if there was none
@@ -79,6 +82,9 @@ type Report struct {
 
 	World      string              `json:"world,omitempty"`      // the world of the smallest run
 	Simulation *reports.Simulation `json:"simulation,omitempty"` // what the simulator showed of a failure with real processes
+
+	Rate     rate.Rate `json:"rate,omitzero"`      // with real processes, how many runs of the smallest plan failed
+	Scenario string    `json:"scenario,omitempty"` // the name of the scenario file that has the smallest plan
 }
 
 // ReportOther describes a different failure that was found during the search.
@@ -99,7 +105,7 @@ func newReport(run, command, world string, r Result) Report {
 		PlanHash: r.Plan.Hash(), Noise: r.Noise, TraceHash: r.TraceHash, Command: command,
 		Before: r.Before, After: r.After,
 		Runs: r.Runs, Candidates: r.Candidates, Repeated: r.Repeated, CPU: int64(r.CPU), Complete: r.Complete, Minimal: r.Minimal,
-		Others: []ReportOther{}, Broken: r.Broken, BrokenFirst: r.BrokenFirst,
+		Others: []ReportOther{}, Broken: r.Broken, BrokenFirst: r.BrokenFirst, Rate: r.Rate,
 	}
 	for i, o := range r.Others {
 		other := ReportOther{Property: o.Property, Cause: o.Cause, Code: o.Violation.Code, Detail: o.Violation.Detail}
@@ -137,16 +143,7 @@ func (s Shrunk) Tell(out io.Writer, dir string) error {
 	fmt.Fprintf(&b, "  messages   %5d → %d\n", s.Before.Messages, s.After.Messages)
 	fmt.Fprintf(&b, "  producers  %5d → %d\n", s.Before.Producers, s.After.Producers)
 	fmt.Fprintf(&b, "  consumers  %5d → %d\n\n", s.Before.Consumers, s.After.Consumers)
-	fmt.Fprintf(&b, "tried %s in %s, using %.1f s of CPU time", format.Counted(int64(s.Candidates), "candidate plan"), format.Counted(int64(s.Runs), "run"), s.CPU.Seconds())
-	switch {
-	case s.interrupted:
-		b.WriteString("; the search was interrupted, and this is its best result so far")
-	case !s.Complete:
-		b.WriteString("; the search stopped early, so a larger --cpu may find a smaller plan")
-	case !s.Minimal:
-		b.WriteString("; the runs did not agree, so a larger --times may find a smaller plan")
-	}
-	b.WriteString("\n")
+	b.WriteString(s.describeSearch() + "\n")
 	for i, o := range s.Report.Others {
 		fmt.Fprintf(&b, "the search also found a different failure: %s", s.Others[i].Fingerprint)
 		if o.Dir != "" {
@@ -161,11 +158,48 @@ func (s Shrunk) Tell(out io.Writer, dir string) error {
 		fmt.Fprintf(&b, "scheduler seed (--noise) %d, trace hash %s\n", s.Noise, s.TraceHash)
 	}
 	fmt.Fprintf(&b, "report     %s\nreproduce  %s\n", format.Path(filepath.Join(dir, reports.ReportName)), s.Report.Command)
+	switch {
+	case s.Report.Scenario != "":
+		fmt.Fprintf(&b, "test       pestle run %s\n", format.QuotedPath(filepath.Join(dir, s.Report.Scenario)))
+	case s.noFile != "":
+		fmt.Fprintf(&b, "test       no scenario file was written: %s\n", format.Printable(s.noFile))
+	}
 	if !s.Complete {
-		fmt.Fprintf(&b, "continue   pestle shrink %s --cpu 10m\n", format.QuotedPath(dir))
+		fmt.Fprintf(&b, "continue   pestle shrink %s %s\n", format.QuotedPath(dir), s.largerLimit())
 	}
 	_, err := io.WriteString(out, b.String())
 	return err
+}
+
+func (s Shrunk) hadRealProcesses() bool { return s.Rate.N > 0 }
+
+func (s Shrunk) largerLimit() string {
+	if s.hadRealProcesses() {
+		return "--within 30m"
+	}
+	return "--cpu 10m"
+}
+
+// describeSearch says what the search has tried, and how far its result can be trusted.
+func (s Shrunk) describeSearch() string {
+	text := fmt.Sprintf("tried %s in %s", format.Counted(int64(s.Candidates), "candidate plan"), format.Counted(int64(s.Runs), "run"))
+	if s.hadRealProcesses() {
+		text += "; the smallest " + describeRate(s.Rate)
+	} else {
+		text += fmt.Sprintf(", using %.1f s of CPU time", s.CPU.Seconds())
+	}
+	limit, _, _ := strings.Cut(s.largerLimit(), " ")
+	switch {
+	case s.interrupted:
+		return text + "; the search was interrupted, and this is its best result so far"
+	case !s.Complete:
+		return text + "; the search stopped early, so a larger " + limit + " may find a smaller plan"
+	case !s.Minimal && s.hadRealProcesses() && s.Rate.K == s.Rate.N:
+		return text + "; it may not need all its faults"
+	case !s.Minimal:
+		return text + "; the runs did not agree, so a larger --times may find a smaller plan"
+	}
+	return text
 }
 
 // sequence returns the violation of the smallest run and the steps that lead to it.

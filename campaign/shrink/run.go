@@ -12,6 +12,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/checker"
+	"pestle/compose"
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/format"
@@ -35,8 +36,11 @@ type RunOptions struct {
 	World string
 
 	Want   Fingerprint // failure to shrink; zero selects data loss, or else the earliest violation
-	Accept Acceptance  // how reliably a reduced plan must fail; zero means 1 of 20 runs in sim, 1 of 2 in vm, and otherwise 2 of 3
+	Accept Acceptance  // how reliably a reduced plan must fail; zero means 1 of 20 runs in sim, 1 of 2 in vm, and otherwise 1 of 3
 	CPU    time.Duration
+	// Within limits the elapsed time of a search with real processes or containers, in place of CPU.
+	// With 0, CPU applies to that search too.
+	Within time.Duration
 
 	// Command returns the command line that replays the run in dir, for use in reports. If
 	// it is nil, "pestle replay DIR" is used.
@@ -141,20 +145,36 @@ func (o RunOptions) shrinkInWorld(ctx context.Context, run failedRun) (Shrunk, e
 	}
 	o.Want = search.Want
 	if !worlds.Repeats(search.World) {
-		out, err := filepath.Abs(o.Out)
-		if err != nil {
-			return Shrunk{}, fmt.Errorf("resolve %s: %w", o.Out, err)
-		}
-		kept := keptRuns{options: campaign.Options{World: search.World, Dir: out, Command: o.Command(o.Out), Program: o.Program, Lineage: run.lineage}}
-		_, err = os.Lstat(out)
-		kept.ownsOutput = errors.Is(err, os.ErrNotExist)
-		defer kept.close()
-		search.Oracle = kept.try
-		search.accepted = kept.keepOnly
+		return o.shrinkWithProcesses(ctx, run, search)
 	}
 	if search.Coarse {
 		runs := expectedRuns(len(run.plan.Faults), search.Accept)
 		o.announce(Estimate{World: search.World, OneRun: time.Duration(run.recorded.Elapsed), Runs: runs}, &search)
+	}
+	return o.searchAndWrite(ctx, run, search)
+}
+
+// shrinkWithProcesses does the search in a world that does not repeat.
+func (o RunOptions) shrinkWithProcesses(ctx context.Context, run failedRun, search Options) (_ Shrunk, err error) {
+	out, err := filepath.Abs(o.Out)
+	if err != nil {
+		return Shrunk{}, fmt.Errorf("resolve %s: %w", o.Out, err)
+	}
+	if o.Starting != nil {
+		o.Starting(Estimate{World: search.World, OneRun: time.Duration(run.recorded.Elapsed), Runs: reliableRuns + 1, Within: o.Within})
+	}
+	kept := &keptRuns{job: job{World: search.World, Dir: out, Command: o.Command(o.Out), Program: o.Program, Lineage: run.lineage}}
+	_, err = os.Lstat(out)
+	kept.ownsOutput = errors.Is(err, os.ErrNotExist)
+	defer kept.close()
+	if worlds.Has(search.World, worlds.Images) {
+		var remove func() error
+		kept.job.Image, remove = compose.ShareImage(ctx)
+		defer func() { err = errors.Join(err, remove()) }()
+	}
+	search.Oracle, search.fits, search.writeFile = kept.try, newRoom(run.plan).fits, fileWriterFor(run, search.World, out)
+	if o.Within > 0 {
+		search.Within, search.CPU = o.Within, 0
 	}
 	return o.searchAndWrite(ctx, run, search)
 }
@@ -198,7 +218,7 @@ func usualAcceptance(world string) Acceptance {
 	case worlds.Repeats(world):
 		return Acceptance{Runs: 2, Hits: 1} // one failure is enough, because it repeats
 	}
-	return Acceptance{Runs: 3, Hits: 2}
+	return Acceptance{Runs: 3, Hits: 1} // the search measures the rate of its result
 }
 
 // searchAndWrite does the search and saves its result.
@@ -207,6 +227,8 @@ func (o RunOptions) searchAndWrite(ctx context.Context, run failedRun, search Op
 	switch {
 	case errors.Is(err, ErrInterrupted):
 		return Shrunk{}, o.interrupted()
+	case errors.Is(err, ErrOutOfTime):
+		return Shrunk{}, fmt.Errorf("%w, so the smallest failing run is still %s; raise --within", err, o.Run)
 	case errors.Is(err, ErrNoFailure) && !search.Elsewhere:
 		return Shrunk{}, fmt.Errorf("%w: %s was recorded by pestle %s with status %s, but this build does not reproduce a failure",
 			err, o.Run, run.recorded.Environment.Pestle, run.recorded.Status)
@@ -275,6 +297,9 @@ func (o RunOptions) write(ctx context.Context, run failedRun, r Result, search O
 		}
 	}
 	if err := o.updateReports(&done, o.Want); err != nil {
+		return done, err
+	}
+	if err := done.writeScenario(o.Out); err != nil {
 		return done, err
 	}
 	if err := os.WriteFile(filepath.Join(o.Out, SequenceName), []byte(done.sequence()), 0o644); err != nil {

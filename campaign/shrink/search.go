@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"pestle/campaign/rate"
+	"pestle/campaign/shrink/internal/testfile"
 	"pestle/internal/worlds"
 	"pestle/scenarios"
 	"pestle/workload"
@@ -32,23 +34,26 @@ type Options struct {
 	Want   Fingerprint // failure to shrink; zero selects data loss, or else the earliest violation
 	Oracle Oracle
 	Accept Acceptance
-	// Coarse skips the steps that need hundreds of runs (removing single messages and
-	// simplifying single numbers). Use it with real processes, where runs are slow.
+	// Coarse says that runs are slow. In the vm world, it skips the steps that need hundreds of runs.
+	// In a world that does not repeat, it selects the search with real processes.
 	Coarse bool
 	// Elsewhere means that the plan failed in a different world, such as docker when shrinking
 	// in the simulator. The search then tries several scheduler seeds to reproduce the
 	// failure, and accepts a failure other than Want.
 	Elsewhere bool
-	// Recorded is the run in which Plan failed, or nil. The search then begins without the faults
-	// that had no effect in that run, or came after its violation.
+	// Recorded is the run in which Plan failed, or nil. A search with real processes then
+	// takes its suspects from that run, and need not run Plan itself.
 	Recorded *Trial
 
 	CPU      time.Duration        // CPU time budget, including child processes; 0 means no limit
+	Within   time.Duration        // limit on the elapsed time of a search with real processes; 0 means no limit
 	Spent    func() time.Duration // returns CPU time used so far; nil measures this process and its children
 	Progress func(Progress)       // optional callback, called after each run
 
-	alsoIn   string      // a further world in which every candidate must be able to run, or ""
-	accepted func(Trial) // receives the failing run of each accepted candidate; may be nil
+	alsoIn string // a further world in which every candidate must be able to run, or ""
+
+	fits      func(worked time.Duration) int // see room.fits; nil runs one candidate at a time
+	writeFile fileWriter                     // nil writes no scenario file
 }
 
 // Progress is a snapshot of a running search.
@@ -58,6 +63,8 @@ type Progress struct {
 	Runs int           // runs completed so far
 	CPU  time.Duration // CPU time used so far
 	Left time.Duration // rough estimate of the remaining real time; 0 if unknown, and in the simulator
+
+	Limit time.Duration // the time until Options.Within ends the search; 0 if there is no such limit
 }
 
 // Result is the smallest plan found.
@@ -80,7 +87,11 @@ type Result struct {
 	Broken      int           // number of runs that ended in a harness error
 	BrokenFirst string        // text of the first harness error
 
-	dir string // the directory of the failing run, if it was kept
+	Rate rate.Rate // how many runs of Plan showed the failure; zero in a world that repeats
+
+	dir    string         // the directory of the failing run, if it was kept
+	file   *testfile.File // the scenario that has Plan, or nil
+	noFile string         // why a search with real processes has no such scenario
 }
 
 // Other is a failure found during the search that differs from the one being shrunk.
@@ -134,29 +145,32 @@ func Shrink(ctx context.Context, o Options) (Result, error) {
 	if o.Spent == nil {
 		o.Spent = cpuTime
 	}
-	s := &search{Options: o, known: map[string]bool{}, tallies: map[string]tally{}, since: o.Spent()}
-	if s.startFromRecording(ctx) {
-		s.res.Before = sizeOf(s.Plan, *s.Recorded)
-	} else {
-		err := s.runOriginal(ctx)
-		if err != nil && ctx.Err() != nil {
-			return Result{}, fmt.Errorf("%w: %w", ErrInterrupted, ctx.Err())
-		}
-		if err != nil {
-			return Result{}, err
-		}
-		s.res.Before = sizeOf(s.best.plan, s.best.trial)
+	if o.Coarse && !worlds.Repeats(o.World) {
+		return shrinkReal(ctx, o)
 	}
+	s := &search{Options: o, known: map[string]bool{}, tallies: map[string]tally{}, since: o.Spent()}
+	err := s.runOriginal(ctx)
+	if err != nil && ctx.Err() != nil {
+		return Result{}, fmt.Errorf("%w: %w", ErrInterrupted, ctx.Err())
+	}
+	if err != nil {
+		return Result{}, err
+	}
+	s.res.Before = sizeOf(s.best.plan, s.best.trial)
 	s.escalateToDataLoss(ctx)
 	s.runSteps(ctx)
 	s.res.Minimal = s.proveMinimal(ctx)
-	b := s.best
-	s.res.Plan, s.res.Noise, s.res.TraceHash, s.res.Symptom = b.plan, b.noise, b.trial.TraceHash, b.symptom
-	s.res.Sent, s.res.After = b.trial.Sent, sizeOf(b.plan, b.trial)
-	s.res.dir = b.trial.dir
-	s.res.CPU = s.Spent() - s.since
-	s.res.Complete = !s.over
-	return s.res, nil
+	return s.resultOf(s.best), nil
+}
+
+func (s *search) resultOf(b best) Result {
+	r := s.res
+	r.Plan, r.Noise, r.TraceHash, r.Symptom = b.plan, b.noise, b.trial.TraceHash, b.symptom
+	r.Sent, r.After = b.trial.Sent, sizeOf(b.plan, b.trial)
+	r.dir = b.trial.dir
+	r.CPU = s.Spent() - s.since
+	r.Complete = !s.over
+	return r
 }
 
 // runOriginal runs the unmodified plan and selects the failure to shrink.
@@ -247,9 +261,6 @@ func (s *search) try(ctx context.Context, p scenarios.Plan) bool {
 func (s *search) accept(found best) {
 	s.best = found
 	s.patience.wasted = 0
-	if s.accepted != nil {
-		s.accepted(found.trial)
-	}
 }
 
 // repeat runs a candidate until enough runs have shown the failure or too few runs remain.

@@ -130,42 +130,6 @@ func TestShrinkingFallsBackToTheRecordedWorld(t *testing.T) {
 	}
 }
 
-// The simulator stands in for real processes.
-func TestAnInterruptionSavesTheBestRunWithoutAnotherOne(t *testing.T) {
-	o := failureInDocker(t)
-	o.Command = func(dir string) string { return dir }
-	run, err := o.open()
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, interrupt := context.WithCancel(t.Context())
-	defer interrupt()
-	kept := keptRuns{options: campaign.Options{World: campaign.WorldSim, Dir: o.Out}}
-	search := Options{Plan: run.plan, Oracle: kept.try, Accept: Acceptance{Runs: 1, Hits: 1}, Coarse: true} // without a world, no further run can start
-	search.accepted = func(best Trial) {
-		kept.keepOnly(best)
-		interrupt()
-	}
-	small, err := o.searchAndWrite(ctx, run, search)
-	kept.close()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if small.After.Faults >= small.Before.Faults {
-		t.Errorf("%d faults became %d", small.Before.Faults, small.After.Faults)
-	}
-	saved, err := reports.ReadVerdict(o.Out)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if saved.PlanHash != small.Plan.Hash() {
-		t.Error("the saved run is not that of the smallest plan")
-	}
-	if _, err := os.Stat(filepath.Join(o.Out, candidatesName)); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the candidates remain: %v", err)
-	}
-}
-
 func TestRemainingTimeFollowsTheRunsOrTheBudget(t *testing.T) {
 	e := Estimate{Runs: 10}
 	for name, c := range map[string]struct {

@@ -74,21 +74,6 @@ type step struct {
 }
 
 func (s *search) order(round int) []step {
-	if s.Coarse && !worlds.Has(s.World, worlds.Emulated) {
-		// A budget buys only a few runs of real brokers, so the faults come first.
-		return []step{
-			{"removing episodes", s.fewerEpisodes},
-			{"removing side topics", s.fewerTopics},
-			{"keeping the faults closest to the violation", s.keepSuspects},
-			{"removing classes of faults", s.dropClasses},
-			{"removing single faults", s.fewerFaults},
-			{"removing everything after the violation", s.cutAfter},
-			{"shortening the drain phase", s.cutDrain},
-			{"removing the warm-up, coverage claims and fault-free windows", s.dropScaffolding},
-			{"removing clients", s.dropClients},
-			{"removing messages unrelated to the violation", s.violatedOnly},
-		}
-	}
 	steps := []step{
 		{"removing everything after the violation", s.cutAfter},
 		{"shortening the drain phase", s.cutDrain},

@@ -7,6 +7,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
+	"pestle/reports"
 	"pestle/scenarios"
 	"pestle/workload"
 )
@@ -28,8 +29,9 @@ type Trial struct {
 
 	Acked map[string]int64 // history timestamps of the acks of the messages in violations; not set in the simulation
 
-	times timeline
-	dir   string // the run's directory, if it was kept
+	times    timeline
+	suspects *reports.SuspectWatch // nil if the history has neither episodes nor real processes
+	dir      string                // the run's directory, if it was kept
 }
 
 // Watch extracts from a run's history the facts that shrinking needs (a Trial). The zero
@@ -40,9 +42,18 @@ type Watch struct {
 	draining bool
 }
 
+// watchWithSuspects returns a Watch that finds the suspects of a violation even in a run without episodes.
+func watchWithSuspects() *Watch { return &Watch{trial: Trial{suspects: &reports.SuspectWatch{}}} }
+
 // Observe processes the next event of the merged history.
 func (w *Watch) Observe(e history.Event) {
 	w.trial.times.observe(&e)
+	if e.What == history.NoteEpisodeBegan && w.trial.suspects == nil {
+		w.trial.suspects = &reports.SuspectWatch{}
+	}
+	if w.trial.suspects != nil {
+		w.trial.suspects.Observe(&e)
+	}
 	switch {
 	case e.Ev == history.Phase && e.What == history.PhaseWarmUp:
 		w.warmUp = e.T

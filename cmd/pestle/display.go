@@ -279,8 +279,12 @@ func roughly(d time.Duration) string {
 
 // searchEstimate says how long shrinking will take with real processes.
 func (d *display) searchEstimate(e shrink.Estimate) {
-	d.line("expected duration: up to about %s for %d runs of %s in the %s world; smaller plans run faster",
-		roughly(e.OneRun*time.Duration(e.Runs)), e.Runs, roughly(e.OneRun), e.World)
+	if e.Within > 0 {
+		d.line("searching in the %s world for at most %s; --within changes that limit", e.World, roughly(e.Within))
+	} else {
+		d.line("expected duration: up to about %s for %d runs of %s in the %s world; smaller plans run faster",
+			roughly(e.OneRun*time.Duration(e.Runs)), e.Runs, roughly(e.OneRun), e.World)
+	}
 	d.line("Ctrl-C ends the search, and saves its best result so far")
 }
 
@@ -300,6 +304,8 @@ func (d *display) search(p shrink.Progress) {
 	effort := fmt.Sprintf("%.1f s CPU", p.CPU.Seconds())
 	if p.Left > 0 {
 		effort = "about " + roughly(p.Left) + " left"
+	} else if p.Limit > 0 {
+		effort = "at most " + roughly(p.Limit) + " left"
 	}
 	d.Redraw(fmt.Sprintf("smallest so far: %s, %s (%s, %s); step: %s", format.Counted(int64(p.Best.Faults), "fault"),
 		format.Counted(int64(p.Best.Messages), "message"), format.Counted(int64(p.Runs), "run"), effort, p.Step))

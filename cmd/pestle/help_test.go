@@ -75,7 +75,7 @@ func TestFullHelpListsEveryCommandExceptInternalOnes(t *testing.T) {
 	if strings.Contains(help, "Additional Commands") {
 		t.Errorf("a command has no group:\n%s", help)
 	}
-	for _, name := range []string{"workload", "stop-faults", "agent", "campaign-worker"} {
+	for _, name := range []string{"workload", "stop-faults", "agent", "campaign-worker", "shrink-worker"} {
 		if strings.Contains(help, "\n  "+name+" ") {
 			t.Errorf("the help lists the internal command %s", name)
 		}

@@ -41,7 +41,7 @@ work. It runs them under crashes and outages, and checks every message.`,
 		SilenceErrors: true,
 	}
 	root.AddCommand(runCommand(), initCommand(), replayCommand(), shrinkCommand(), checkCommand(), reportCommand(), packCommand(), planCommand(), scenariosCommand(),
-		campaignCommand(), campaignWorkerCommand(), mergeCommand(), mergeAndGateCommand(), gateCommand(), historyCommand(), serveCommand(),
+		campaignCommand(), campaignWorkerCommand(), shrinkWorkerCommand(), mergeCommand(), mergeAndGateCommand(), gateCommand(), historyCommand(), serveCommand(),
 		workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), chaosBrokerCommand(), hogCommand(), vmGuestCommand(), inContainerCommand(), payDebtsCommand(),
 		doctorCommand(), downCommand(), benchCommand(), exploreCommand(), exploreWorkerCommand(), selftestCommand(), systemsCommand(), linuxOnly(trackRecordCommand()), versionCommand())
 	root.AddCommand(command.Commands(brokerMachine())...)

@@ -15,7 +15,9 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/rate"
+	"pestle/campaign/shrink"
 	"pestle/checker"
+	"pestle/faults"
 	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/internal/worlds"
@@ -77,6 +79,9 @@ its violation, unless you pass --all-faults. In the vm world, that needs --curre
 With --only, it injects the fault that you name, and RUN may still be in progress.
 In the vm world, --only implies --current.
 
+In a run with episodes, --only episode-N runs that episode with its preparation,
+and ends soon after it. It requires only the properties that the run violated.
+
 In a run with workload.topics, --only keeps the side topic that you name, and all
 the faults.`,
 		Example: `  pestle replay runs/first-light-7
@@ -84,6 +89,7 @@ the faults.`,
   pestle replay runs/first-light-7 --message producer-1-42
   pestle replay runs/first-light-7 --times 10
   pestle replay runs/first-light-7 --world docker
+  pestle replay runs/hazards-3 --only episode-12
   pestle replay runs/nats-3 --only side-07
   pestle replay runs/nats-3 --at 12.5s --exec 'kill -QUIT $BROKER_1_PID; sleep 1; cat logs/broker-1.log'`,
 		Args: cobra.ExactArgs(1),
@@ -99,7 +105,7 @@ the faults.`,
 	flags.StringVar(&f.exec, "exec", "", "the shell `command` to run in the guest at the time --at (vm only)")
 	flags.BoolVar(&f.current, "current", false, "use the newest installed release of the broker; in vm, also this machine's present files and this build")
 	flags.BoolVar(&f.all, "all-faults", false, "with faults: standard, inject all faults instead of only the one that failed")
-	flags.StringVar(&f.only, "only", "", "keep only the standard fault, or the topic of workload.topics, with this `name`")
+	flags.StringVar(&f.only, "only", "", "keep only the episode, the standard fault or the side topic with this `name`, such as episode-12")
 	flags.BoolVar(&f.realTime, "real-time", false, "with faults: standard, skip no idle time; the waits keep their lengths, which can be an hour")
 	flags.StringVar(&f.out, "out", "", "run directory (default runs/<scenario>-<seed>-<time>)")
 	f.register(cmd)
@@ -169,6 +175,9 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	}
 	if recorded.VM != nil && !f.current {
 		o.Replay = run
+	} else if number, isEpisode := f.episode(plan); isEpisode {
+		plan = shrink.OnlyEpisode(plan, number, recorded.Verdict())
+		o.Lineage.Shrunk = true
 	} else if f.only != "" && plan.Standard == nil {
 		plan = plan.WithOnlyTopics(f.only)
 	} else if _, v, _ := reports.Subject(checker.Verdict{Properties: recorded.Properties}); !f.all {
@@ -246,15 +255,26 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	return outcomeError(runs.worst)
 }
 
-// checkOnly checks that a run can be replayed with the fault or the side topic that --only names.
+// episode returns the number in an --only of the form episode-N. The number is 0 if it is malformed.
+func (f replayFlags) episode(plan scenarios.Plan) (number int, isEpisode bool) {
+	digits, isEpisode := strings.CutPrefix(f.only, "episode-")
+	number, _ = strconv.Atoi(digits)
+	return number, isEpisode && plan.Standard == nil
+}
+
+// checkOnly checks that a run can be replayed with the episode, the fault or the side topic that --only names.
 func (f replayFlags) checkOnly(plan scenarios.Plan) error {
+	number, isEpisode := f.episode(plan)
+	hasEpisode := slices.ContainsFunc(plan.Faults, func(x faults.Fault) bool { return x.Episode == number && number > 0 })
 	switch topics := plan.Workload.Topics; {
 	case f.only == "":
 	case f.all:
 		return errors.New("--only cannot be used with --all-faults")
-	case plan.Standard != nil:
+	case plan.Standard != nil, hasEpisode && isEpisode:
+	case len(plan.Episodes) > 0 && (isEpisode || len(topics) == 0):
+		return fmt.Errorf("--only %s: the run has no such episode; its report lists them, from episode-1 to episode-%d", format.Quoted(f.only), len(plan.Episodes))
 	case len(topics) == 0:
-		return errors.New("--only needs a run with faults: standard, or with workload.topics")
+		return errors.New("--only needs a run with episodes, with faults: standard, or with workload.topics")
 	case len(plan.WithOnlyTopics(f.only).Workload.Topics) == 0:
 		return fmt.Errorf("--only %s: the run has no such side topic; plan.json lists them, such as %s", format.Quoted(f.only), topics[0].Name)
 	}
