@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"pestle/campaign/shrink/internal/testfile"
-	"pestle/checker"
 	"pestle/reports"
 	"pestle/scenarios"
 )
@@ -131,7 +130,7 @@ func (s *realSearch) splitSymptoms(p scenarios.Plan, t Trial) (same, others []Sy
 	for _, symptom := range Symptoms(t.Verdict) {
 		suspects := best{plan: p, trial: t, symptom: symptom}.suspects()
 		followsSameKind := slices.ContainsFunc(suspects, func(x reports.Suspect) bool { return slices.Contains(s.harmful, x.Kind) })
-		isSameLoss := symptom.Property == checker.NoDataLoss && s.want.Property == checker.NoDataLoss && followsSameKind
+		isSameLoss := areLosses(symptom.Fingerprint, s.want) && followsSameKind
 		if symptom.Fingerprint == s.want || isSameLoss {
 			same = append(same, symptom)
 		} else {

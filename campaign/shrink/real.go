@@ -29,6 +29,7 @@ type realSearch struct {
 	harmful    []faults.Kind         // the kinds of the faults that are suspected of the original failure
 	candidates map[string]*candidate // by the hash of the plan
 	accepted   []*candidate          // each is smaller than the one before
+	elsewhere  []*candidate          // each has only a fault that did the same harm elsewhere in the original run
 	fileErr    error                 // why the latest plan could not be written as a scenario
 
 	parallel int           // the number of runs that fit on the machine
@@ -56,11 +57,9 @@ func shrinkReal(ctx context.Context, o Options) (Result, error) {
 		return Result{}, err
 	}
 	s.reduce(limited)
+	s.preferReliable(limited)
 	s.measure(limited)
-	if s.smallest().isFlaky() { // the smaller plans have had too few runs for such a failure
-		s.preferReliable(limited)
-	}
-	for s.smallest().isFlaky() && s.reduce(limited) {
+	for s.smallest().isFlaky() && s.reduce(limited) { // the smaller plans have had too few runs for such a failure
 		s.measure(limited)
 	}
 	s.res.Minimal = s.needsEveryFault(limited)
@@ -80,6 +79,10 @@ func (s *realSearch) reproduce(ctx context.Context) error {
 	s.res.Before = sizeOf(original.plan, original.trial)
 	for _, suspect := range original.suspects() {
 		s.harmful = append(s.harmful, suspect.Kind)
+	}
+	for _, other := range original.sameHarmElsewhere() {
+		s.harmful = append(s.harmful, other.suspects()[0].Kind)
+		s.elsewhere = append(s.elsewhere, s.asEither(other.simplest()))
 	}
 	whole := s.asPlan(original.plan)
 	if s.Recorded == nil {
@@ -120,11 +123,8 @@ func (s *realSearch) suspectedPlans() (list []*candidate) {
 	}
 	lean := func(kept ...unit) scenarios.Plan { return withLeanWorkload(b.withOnly(kept...), b.symptom) }
 	first := suspects[0]
-	simplest := withPlainClients(lean(units[first]))
-	if len(simplest.Episodes) > 0 {
-		simplest = withEdited(simplest, 0, episodeEdits()...)
-	}
-	list = append(list, s.asScenario(simplest), s.asEither(lean(units[first])), s.asEither(lean(units[max(0, first-1):first+1]...)))
+	list = append(list, s.asScenario(b.simplest()), s.asEither(lean(units[first])), s.asEither(lean(units[max(0, first-1):first+1]...)))
+	list = append(list, s.elsewhere...)
 	for _, other := range suspects[1:] {
 		list = append(list, s.asEither(lean(units[other])))
 	}
@@ -190,7 +190,7 @@ func (s *realSearch) repeat(ctx context.Context, c *candidate, wanted func() int
 		}
 		return c
 	}
-	s.runWhile(ctx, next, func(*candidate) bool { return c.tried < wanted() })
+	s.runWhile(ctx, next, func(*candidate) bool { return true })
 }
 
 // measure runs the smallest candidate until its rate of failure is known.
@@ -205,24 +205,35 @@ func (s *realSearch) measure(ctx context.Context) {
 	})
 }
 
-// preferReliable returns to the last larger candidate that has never passed, if it fails every time.
+// failsEveryTime runs a candidate until it passes once, or has failed often enough.
+func (s *realSearch) failsEveryTime(ctx context.Context, c *candidate) bool {
+	s.repeat(ctx, c, func() int {
+		if c.isFlaky() {
+			return 0
+		}
+		return reliableRuns
+	})
+	return c.hits >= reliableRuns && !c.isFlaky()
+}
+
+// preferReliable replaces a result that sometimes passes with one that fails every time. It tries the faults
+// that did the same harm elsewhere, and then the last larger candidate that has never passed.
 func (s *realSearch) preferReliable(ctx context.Context) {
-	for _, c := range slices.Backward(s.accepted) {
-		losesFile := c.file == nil && s.smallest().file != nil
-		if c.isFlaky() || losesFile {
-			continue
-		}
-		s.step = "measuring how often a larger plan fails"
-		s.repeat(ctx, c, func() int {
-			if c.isFlaky() {
-				return 0
-			}
-			return reliableRuns
-		})
-		if c.hits >= reliableRuns && !c.isFlaky() {
-			s.accepted, s.best = append(s.accepted, c), c.best
-		}
+	s.step = "measuring how often the result fails"
+	if s.failsEveryTime(ctx, s.smallest()) || !s.smallest().isFlaky() {
 		return
+	}
+	s.step = "looking for a plan that fails every time"
+	isWorse := func(c *candidate) bool { return c == nil || c.isFlaky() || c.file == nil && s.smallest().file != nil }
+	others := slices.DeleteFunc(slices.Clone(s.elsewhere), isWorse)
+	if larger := slices.DeleteFunc(slices.Clone(s.accepted), isWorse); len(larger) > 0 {
+		others = append(others, larger[len(larger)-1])
+	}
+	for _, c := range others {
+		if s.failsEveryTime(ctx, c) {
+			s.accepted, s.best = append(s.accepted, c), c.best
+			return
+		}
 	}
 }
 

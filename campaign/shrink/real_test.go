@@ -3,6 +3,7 @@ package shrink
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -51,8 +52,8 @@ func planOf(t *testing.T, text string) scenarios.Plan {
 type slowTarget struct {
 	// fails returns the failure of a plan's nth run, or the zero value.
 	fails func(p scenarios.Plan, nth int) Fingerprint
-	// harmedBy is the kind of fault that the history blames. The default is a power loss.
-	harmedBy func(p scenarios.Plan) faults.Kind
+	// harmedBy returns the kinds of fault that each lose a message. The default is a power loss.
+	harmedBy func(p scenarios.Plan) []faults.Kind
 
 	mu                sync.Mutex
 	plans             []scenarios.Plan // in the order of their runs
@@ -78,9 +79,9 @@ func (w *slowTarget) try(ctx context.Context, p scenarios.Plan, _ uint64) (Trial
 	return w.trial(p, nth), ctx.Err()
 }
 
-// trial returns a run in which one message is acknowledged just before the harmful fault, and passed just after it.
+// trial returns a run in which a message is acknowledged just before each harmful fault, and passed just after it.
 func (w *slowTarget) trial(p scenarios.Plan, nth int) Trial {
-	harmful := faults.PowerLoss
+	harmful := []faults.Kind{faults.PowerLoss}
 	if w.harmedBy != nil {
 		harmful = w.harmedBy(p)
 	}
@@ -96,23 +97,30 @@ func (w *slowTarget) trial(p scenarios.Plan, nth int) Trial {
 		observe(history.Event{Ev: history.Ack, Src: "producer-1", ID: id})
 	}
 	var entries []faults.Entry
+	var lost []string
 	for _, f := range p.Faults {
-		harms := f.Kind == harmful && f.OnBroker()
+		harms := slices.Contains(harmful, f.Kind) && f.OnBroker()
+		lostID, laterID := fmt.Sprint("lost-", f.Ref), fmt.Sprint("later-", f.Ref)
 		if harms {
-			publish("lost")
+			publish(lostID)
+			lost = append(lost, lostID)
 		}
 		observe(history.Event{Ev: history.Fault, Edge: history.EdgeEffective, What: string(f.Kind), Target: f.Target, Ref: f.Ref})
 		observe(history.Event{Ev: history.Fault, Edge: history.EdgeEnded, Ref: f.Ref})
 		entries = append(entries, faults.Entry{Ref: f.Ref, Kind: f.Kind, Target: f.Target, Effective: now - 2*second, Ended: now})
 		if harms {
-			publish("later")
-			observe(history.Event{Ev: history.Consume, Src: "consumer-a-1", Channel: "a", ID: "later"})
+			publish(laterID)
+			observe(history.Event{Ev: history.Consume, Src: "consumer-a-1", Channel: "a", ID: laterID})
 		}
 	}
 	verdict := failing()
 	if failure := w.fails(p, nth); failure != (Fingerprint{}) {
 		verdict = failing(failure)
-		verdict.Properties[0].Violations[0] = checker.Violation{T: now, Cause: failure.Cause, ID: "lost", Channel: "a"}
+		property := &verdict.Properties[0]
+		property.Violations = nil
+		for _, id := range lost {
+			property.Violations = append(property.Violations, checker.Violation{T: now, Cause: failure.Cause, ID: id, Channel: "a"})
+		}
 	}
 	return watch.Trial(verdict, entries, "")
 }
@@ -213,6 +221,21 @@ func TestARareFailureIsReportedWithItsRate(t *testing.T) {
 	}
 }
 
+func TestAFaultThatAlwaysDoesTheHarmIsPreferred(t *testing.T) {
+	target := &slowTarget{
+		harmedBy: func(scenarios.Plan) []faults.Kind { return []faults.Kind{faults.Stop, faults.PowerLoss} },
+		fails: func(p scenarios.Plan, nth int) Fingerprint {
+			if nth%2 == 1 && has(p, faults.Stop, "broker") {
+				return wanted
+			}
+			return needs(faults.PowerLoss)(p, nth)
+		},
+	}
+	r := target.mustShrink(t, planOf(t, sixEpisodes), nil)
+	requireOnBrokers(t, target.plans[0], faults.Stop)
+	requireOnBrokers(t, r.Plan, faults.PowerLoss)
+}
+
 func TestWhichFailureOfACandidateCounts(t *testing.T) {
 	readBack := Fingerprint{Property: checker.NoDataLoss, Cause: "missing when read back"}
 	for name, c := range map[string]struct {
@@ -236,11 +259,11 @@ func TestWhichFailureOfACandidateCounts(t *testing.T) {
 					}
 					return Fingerprint{}
 				},
-				harmedBy: func(p scenarios.Plan) faults.Kind {
+				harmedBy: func(p scenarios.Plan) []faults.Kind {
 					if isWhole(p) {
-						return faults.PowerLoss
+						return []faults.Kind{faults.PowerLoss}
 					}
-					return c.blamed
+					return []faults.Kind{c.blamed}
 				},
 			}
 			requireOnBrokers(t, target.mustShrink(t, planOf(t, sixEpisodes), nil).Plan, c.want...)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"pestle/checker"
 	"pestle/faults"
 	"pestle/scenarios"
 )
@@ -86,4 +87,41 @@ func (b best) withOnly(units ...unit) scenarios.Plan {
 		}
 	}
 	return withoutIdleTime(keepFaults(p, b.trial, func(f faults.Fault) bool { return unitWith(units, f.Ref) >= 0 }))
+}
+
+// simplest returns the plan with only the first suspect, in its plainest form.
+func (b best) simplest() scenarios.Plan {
+	units := unitsOf(b.plan, b.trial)
+	var kept []unit
+	if suspects := b.suspectedUnits(units); len(suspects) > 0 {
+		kept = append(kept, units[suspects[0]])
+	}
+	p := withPlainClients(withLeanWorkload(b.withOnly(kept...), b.symptom))
+	if len(p.Episodes) > 0 {
+		p = withEdited(p, 0, episodeEdits()...)
+	}
+	return p
+}
+
+// sameHarmElsewhere returns the run with other violations in place of its symptom. Each is the same failure,
+// and has another fault as its only suspect. One of these faults may do the harm more reliably.
+func (b best) sameHarmElsewhere() (others []best) {
+	known := b.suspects()
+	for _, property := range b.trial.Verdict.Properties {
+		for _, v := range property.Violations {
+			other := b
+			other.symptom = Symptom{NewFingerprint(property.Slug, v.Code, v.Cause), v}
+			if other.symptom.Fingerprint != b.symptom.Fingerprint && !areLosses(other.symptom.Fingerprint, b.symptom.Fingerprint) {
+				continue
+			}
+			if suspects := other.suspects(); len(suspects) == 1 && !slices.Contains(known, suspects[0]) {
+				known, others = append(known, suspects[0]), append(others, other)
+			}
+		}
+	}
+	return others[:min(len(others), mostSuspects)]
+}
+
+func areLosses(a, b Fingerprint) bool {
+	return a.Property == checker.NoDataLoss && b.Property == checker.NoDataLoss
 }

@@ -28,7 +28,7 @@ var FUSE = Implementation{
 	name:  "FUSE disk",
 	lacks: map[Call]string{SyncFileSystem: "The FUSE disk does not see `sync` or `syncfs`, so a broker that relies on them fails although it is correct. Test such a broker without a `model`."},
 	keeps: map[string]string{
-		"truncate":                          "On the FUSE disk, a truncation is durable at once.",
+		"truncate":                          "On the FUSE disk, a truncation is durable at once. It does not sync the data before the cut, so the file can become shorter still.",
 		"append B, append C with RWF_DSYNC": "The kernel passes such a write to the FUSE disk with a sync of the whole file.",
 	},
 }
