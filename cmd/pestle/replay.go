@@ -173,6 +173,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	if err := cmp.Or(f.checkOnly(plan), f.checkEmulated(run, recorded)); err != nil {
 		return err
 	}
+	episodes := len(plan.Episodes)
 	if recorded.VM != nil && !f.current {
 		o.Replay = run
 	} else if number, isEpisode := f.episode(plan); isEpisode {
@@ -216,8 +217,9 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		}
 		options := f.summaryOptions(cmd, show.lines)
 		if line := notReproduced(recorded, result); line != "" {
-			fmt.Fprintln(summaryOut(cmd, f.json), line)
-			options = f.summaryOptions(cmd, show.lines+1)
+			lines := append([]string{line}, f.adviceOnOmittedEpisodes(run, episodes)...)
+			fmt.Fprintln(summaryOut(cmd, f.json), strings.Join(lines, "\n"))
+			options = f.summaryOptions(cmd, show.lines+len(lines))
 			options.Hint = "The failure may be fixed, or may need other timing. A campaign of the scenario shows whether it still occurs."
 			if moved {
 				options.Hint = "The failure may need other timing in this world. Add --times 20 to try more runs."
@@ -255,9 +257,11 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	return outcomeError(runs.worst)
 }
 
+const episodePrefix = "episode-"
+
 // episode returns the number in an --only of the form episode-N. The number is 0 if it is malformed.
 func (f replayFlags) episode(plan scenarios.Plan) (number int, isEpisode bool) {
-	digits, isEpisode := strings.CutPrefix(f.only, "episode-")
+	digits, isEpisode := strings.CutPrefix(f.only, episodePrefix)
 	number, _ = strconv.Atoi(digits)
 	return number, isEpisode && plan.Standard == nil
 }
@@ -301,6 +305,18 @@ func notReproduced(recorded reports.VerdictFile, replayed campaign.Result) strin
 		return ""
 	}
 	return "NOT REPRODUCED  The recorded run violated " + format.Printable(strings.Join(violated, ", ")) + ", but this replay did not."
+}
+
+// adviceOnOmittedEpisodes returns the lines that follow NOT REPRODUCED if --only has selected one of the
+// run's episodes. Such a replay says nothing about a failure that needs two.
+func (f replayFlags) adviceOnOmittedEpisodes(run string, episodes int) []string {
+	if episodes < 2 || !strings.HasPrefix(f.only, episodePrefix) {
+		return nil
+	}
+	return []string{
+		"The failure may need other episodes too, or other timing. This command tries both:",
+		"  pestle shrink " + format.QuotedPath(run),
+	}
 }
 
 // eventPrinter returns a callback that prints the simulation events selected by --log or

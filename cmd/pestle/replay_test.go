@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"pestle/internal/cli"
@@ -27,5 +28,23 @@ func TestSkippedReplaysDoNotPass(t *testing.T) {
 	cancel()
 	if code := cli.Execute(ctx, rootCommand(), []string{"replay", run}); code != exitInconclusive {
 		t.Errorf("exit code %d, want %d", code, exitInconclusive)
+	}
+}
+
+func TestAnEpisodeThatPassesAloneLeadsToShrink(t *testing.T) {
+	for name, c := range map[string]struct {
+		only     string
+		episodes int
+		want     bool
+	}{
+		"one of several episodes": {"episode-3", 4, true},
+		"the only episode":        {"episode-1", 1, false},
+		"the whole plan":          {"", 4, false},
+		"a side topic":            {"side-07", 4, false},
+	} {
+		advice := replayFlags{only: c.only}.adviceOnOmittedEpisodes("runs/failed", c.episodes)
+		if got := slices.Contains(advice, "  pestle shrink runs/failed"); got != c.want {
+			t.Errorf("%s: the advice is %q", name, advice)
+		}
 	}
 }
