@@ -60,6 +60,8 @@ type Smallest struct {
 
 	Faults, Messages       int // faults planned and messages sent in the shrunk run
 	WasFaults, WasMessages int // faults planned and messages sent in the original run
+
+	Episodes []string // descriptions of the shrunk run's episodes, in their order
 }
 
 // Takes returns a sentence that lists the faults needed to reproduce the failure.
@@ -71,6 +73,8 @@ func (s Smallest) Takes() string {
 	switch {
 	case s.Faults == 0:
 		return "Minimal reproduction: no faults are needed."
+	case len(s.Episodes) > 1: // the timeline has only the episode that did the harm
+		return fmt.Sprintf("%s in %d episodes (%s).", sentence, len(s.Episodes), firstFew(s.Episodes, len(s.Episodes), "; "))
 	case len(s.Story.Faults) == 0:
 		return sentence + "."
 	}

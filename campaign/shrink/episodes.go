@@ -46,6 +46,14 @@ func episodesOf(p scenarios.Plan) (numbers []int) {
 	return numbers
 }
 
+// describeEpisodes describes the episodes that still have a fault in a plan.
+func describeEpisodes(p scenarios.Plan) (texts []string) {
+	for _, number := range episodesOf(p) {
+		texts = append(texts, p.Episodes[number-1].Describe())
+	}
+	return texts
+}
+
 // fewerEpisodes tries the suspected episodes alone, and then minimizes the set of episodes.
 func (s *search) fewerEpisodes(ctx context.Context) {
 	base, all := s.best, episodesOf(s.best.plan)

@@ -17,6 +17,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
+	"pestle/reports"
 	"pestle/scenarios"
 )
 
@@ -199,6 +200,16 @@ func TestADefectThatNeedsTwoEpisodesKeepsBoth(t *testing.T) {
 	requireOnBrokers(t, r.Plan, faults.Stop, faults.PowerLoss)
 	if r.file == nil {
 		t.Errorf("the result has no scenario file: %s", r.noFile)
+	}
+}
+
+func TestTheResultNamesBothOfItsEpisodes(t *testing.T) {
+	target := &slowTarget{fails: needs(faults.Stop, faults.PowerLoss)}
+	r := target.mustShrink(t, planOf(t, sixEpisodes), nil)
+	got := reports.Smallest{Faults: 4, Episodes: describeEpisodes(r.Plan)}.Takes()
+	want := "Minimal reproduction: 4 faults in 2 episodes (a graceful stop, with waiting messages; a power loss, with waiting messages)."
+	if got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -331,7 +331,7 @@ func (o RunOptions) updateReports(done *Shrunk, want Fingerprint) error {
 	s := reports.Smallest{
 		Story: story, Command: done.Report.Command,
 		Faults: done.After.Faults, Messages: done.After.Messages, WasFaults: done.Before.Faults, WasMessages: done.Before.Messages,
-		Worth: done.Worth, Unproven: !done.Minimal,
+		Worth: done.Worth, Unproven: !done.Minimal, Episodes: describeEpisodes(done.Plan),
 	}
 	done.Report.Told, done.Report.Timeline = story.What+" "+s.Takes(), story.Timeline()
 	if len(story.IDs) > 0 && done.TraceHash != "" {
