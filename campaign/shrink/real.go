@@ -9,6 +9,7 @@ import (
 
 	"pestle/campaign/rate"
 	"pestle/faults"
+	"pestle/internal/format"
 	"pestle/scenarios"
 )
 
@@ -95,8 +96,18 @@ func (s *realSearch) reproduce(ctx context.Context) error {
 	if s.res.Broken == s.res.Runs && s.res.Broken > 0 {
 		return fmt.Errorf("shrink: run the plan: %s", s.res.BrokenFirst)
 	}
-	return fmt.Errorf("shrink: %w", ErrNoFailure)
+	return notRepeatedError{runs: s.res.Runs - s.res.Broken}
 }
+
+// notRepeatedError means that no run of a search has shown the failure. It matches ErrNoFailure.
+type notRepeatedError struct{ runs int }
+
+func (e notRepeatedError) Error() string {
+	return fmt.Sprintf("the failure did not occur again in %s, so it is fixed or rare; for a rare one, raise --times, as in --times 10 --accept 1",
+		format.Counted(int64(e.runs), "run"))
+}
+
+func (e notRepeatedError) Is(target error) bool { return target == ErrNoFailure }
 
 // startFromRecording takes the failure from the recorded run, and reports whether that has it.
 func (s *realSearch) startFromRecording() bool {

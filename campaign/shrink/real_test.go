@@ -305,6 +305,23 @@ func TestALimitBeforeTheFirstFailureIsAnError(t *testing.T) {
 	}
 }
 
+func TestAFailureThatDoesNotRecurMayBeRare(t *testing.T) {
+	target := &slowTarget{fails: func(_ scenarios.Plan, nth int) Fingerprint {
+		if nth == 0 { // the recorded run
+			return wanted
+		}
+		return Fingerprint{}
+	}}
+	_, _, err := target.shrink(t, planOf(t, sixEpisodes), nil)
+	if !errors.Is(err, ErrNoFailure) {
+		t.Fatalf("got the error %v", err)
+	}
+	want := fmt.Sprintf("did not occur again in %d runs, so it is fixed or rare", len(target.plans))
+	if !strings.Contains(err.Error(), want) {
+		t.Errorf("the error %q lacks %q", err, want)
+	}
+}
+
 func TestCandidatesRunSideBySideWhereTheyFit(t *testing.T) {
 	target := &slowTarget{fails: needs(faults.PowerLoss)}
 	_, took, err := target.shrink(t, planOf(t, sixEpisodes), func(o *Options) { o.fits = func(time.Duration) int { return 4 } })

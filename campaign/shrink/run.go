@@ -229,6 +229,8 @@ func (o RunOptions) searchAndWrite(ctx context.Context, run failedRun, search Op
 		return Shrunk{}, o.interrupted()
 	case errors.Is(err, ErrOutOfTime):
 		return Shrunk{}, fmt.Errorf("%w, so the smallest failing run is still %s; raise --within", err, o.Run)
+	case errors.As(err, new(notRepeatedError)): // that says nothing about this build
+		return Shrunk{}, err
 	case errors.Is(err, ErrNoFailure) && !search.Elsewhere:
 		return Shrunk{}, fmt.Errorf("%w: %s was recorded by pestle %s with status %s, but this build does not reproduce a failure",
 			err, o.Run, run.recorded.Environment.Pestle, run.recorded.Status)
