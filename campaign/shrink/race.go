@@ -137,6 +137,9 @@ func (s *realSearch) splitSymptoms(p scenarios.Plan, t Trial) (same, others []Sy
 			others = append(others, symptom)
 		}
 	}
+	if len(same) > 0 { // such as a broker that exits, and so does not become ready either
+		others = slices.DeleteFunc(others, func(x Symptom) bool { return x.Property == s.want.Property })
+	}
 	return same, others
 }
 

@@ -282,6 +282,21 @@ func TestWhichFailureOfACandidateCounts(t *testing.T) {
 	}
 }
 
+func TestASecondCauseBesideTheFailureIsNoOtherFailure(t *testing.T) {
+	exited := Fingerprint{Property: checker.ComesBack, Cause: "exited"}
+	notReady := Fingerprint{Property: checker.ComesBack, Cause: "not ready"}
+	s := realSearch{search: search{want: exited}}
+	for name, c := range map[string]struct{ shown, want []Fingerprint }{
+		"beside the failure": {[]Fingerprint{exited, notReady, another}, []Fingerprint{another}},
+		"in its place":       {[]Fingerprint{notReady}, []Fingerprint{notReady}},
+	} {
+		_, others := s.splitSymptoms(scenarios.Plan{}, Trial{Verdict: failing(c.shown...)})
+		if !slices.EqualFunc(others, c.want, func(x Symptom, f Fingerprint) bool { return x.Fingerprint == f }) {
+			t.Errorf("%s: the other failures are %v, want %v", name, others, c.want)
+		}
+	}
+}
+
 func TestTheSearchEndsWithinItsLimit(t *testing.T) {
 	const limit = 9*oneRun + time.Second
 	target := &slowTarget{fails: needs(faults.Stop, faults.PowerLoss)}
