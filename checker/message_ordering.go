@@ -46,8 +46,8 @@ func declareMessageOrdering() declaration {
 //   - A message that first arrives with attempts > 1, if there was a disruption since
 //     shortly before it was sent. An earlier delivery never reached a handler, so its order
 //     is unknown. With OrderUndisturbed this holds for any value of attempts.
-//   - A message that first arrives with attempts > 1, if a broker has waited for CPU since it was
-//     sent. The consumer may have given up the request that the first delivery answered.
+//   - A message that first arrives with attempts > 1, if a broker that the workload needs has waited
+//     for CPU since it was sent. The consumer may have given up the request that the first delivery answered.
 //   - With Config.RevivesConsumers, a message that first arrives with attempts > 1 while a broker
 //     rejoins to which a consumer of the channel had been connected.
 //   - An event recovered from a killed client's state file, which lacks the attempts field.
@@ -112,7 +112,7 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, by *consumer, conn
 	if e.Attempts > 1 || p.run.cfg.Order == OrderUndisturbed {
 		excused := p.run.onStream(s, conn, sent-failoverLag, anyDisruption) | messageTimeout.when(p.run.leaseOver(sent, e.T))
 		if e.Attempts > 1 {
-			excused |= p.run.onBrokers.since(anyBroker, sent, cpuStarved)
+			excused |= p.run.onWorkload.since(sent, cpuStarved)
 		}
 		if e.Attempts > 1 && p.run.cfg.RevivesConsumers {
 			excused |= p.revivedSince(s, sent-noticeLag)
