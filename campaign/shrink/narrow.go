@@ -214,6 +214,14 @@ func dropTears(e *scenarios.Episode) {
 	e.Details.Model = strings.Replace(e.Details.Model, faults.ModelPOSIX, faults.ModelUntorn, 1)
 }
 
+// publishUntilPowerLoss makes a power loss follow a burst of acks. With fewer acks, a broker's periodic sync
+// can fall between the last one and the blow, and the run passes by chance.
+func publishUntilPowerLoss(e *scenarios.Episode) {
+	if e.Blow == faults.PowerLoss {
+		e.Queue = faults.Publishing
+	}
+}
+
 // withEdited returns a plan with an edited episode, counted from 0.
 func withEdited(p scenarios.Plan, episode int, edits ...episodeEdit) scenarios.Plan {
 	p = clonePlan(p)

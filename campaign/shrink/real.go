@@ -30,6 +30,7 @@ type realSearch struct {
 	harmful    []faults.Kind         // the kinds of the faults that are suspected of the original failure
 	candidates map[string]*candidate // by the hash of the plan
 	accepted   []*candidate          // each is smaller than the one before
+	unedited   *candidate            // it has only the first suspect, as it was in the original run; may be nil
 	elsewhere  []*candidate          // each has only a fault that did the same harm elsewhere in the original run
 	fileErr    error                 // why the latest plan could not be written as a scenario
 
@@ -134,7 +135,8 @@ func (s *realSearch) suspectedPlans() (list []*candidate) {
 	}
 	lean := func(kept ...unit) scenarios.Plan { return withLeanWorkload(b.withOnly(kept...), b.symptom) }
 	first := suspects[0]
-	list = append(list, s.asScenario(b.simplest()), s.asEither(lean(units[first])), s.asEither(lean(units[max(0, first-1):first+1]...)))
+	s.unedited = s.asEither(lean(units[first]))
+	list = append(list, s.asScenario(b.simplest()), s.unedited, s.asEither(lean(units[max(0, first-1):first+1]...)))
 	list = append(list, s.elsewhere...)
 	for _, other := range suspects[1:] {
 		list = append(list, s.asEither(lean(units[other])))
@@ -227,8 +229,8 @@ func (s *realSearch) failsEveryTime(ctx context.Context, c *candidate) bool {
 	return c.hits >= reliableRuns && !c.isFlaky()
 }
 
-// preferReliable replaces a result that sometimes passes with one that fails every time. It tries the faults
-// that did the same harm elsewhere, and then the last larger candidate that has never passed.
+// preferReliable replaces a result that sometimes passes with one that fails every time. It tries the suspect as
+// it was, the faults that did the same harm elsewhere, and the last larger candidate that has never passed.
 func (s *realSearch) preferReliable(ctx context.Context) {
 	s.step = "measuring how often the result fails"
 	if s.failsEveryTime(ctx, s.smallest()) || !s.smallest().isFlaky() {
@@ -236,7 +238,7 @@ func (s *realSearch) preferReliable(ctx context.Context) {
 	}
 	s.step = "looking for a plan that fails every time"
 	isWorse := func(c *candidate) bool { return c == nil || c.isFlaky() || c.file == nil && s.smallest().file != nil }
-	others := slices.DeleteFunc(slices.Clone(s.elsewhere), isWorse)
+	others := slices.DeleteFunc(append([]*candidate{s.unedited}, s.elsewhere...), isWorse)
 	if larger := slices.DeleteFunc(slices.Clone(s.accepted), isWorse); len(larger) > 0 {
 		others = append(others, larger[len(larger)-1])
 	}

@@ -247,6 +247,25 @@ func TestAFaultThatAlwaysDoesTheHarmIsPreferred(t *testing.T) {
 	requireOnBrokers(t, r.Plan, faults.PowerLoss)
 }
 
+func TestAnImpairmentThatMakesTheFailureReliableStays(t *testing.T) {
+	target := &slowTarget{fails: func(p scenarios.Plan, nth int) Fingerprint {
+		if nth%2 == 1 {
+			return needs(faults.PowerLoss)(p, nth)
+		}
+		return needs(faults.DiskSlow, faults.PowerLoss)(p, nth)
+	}}
+	r := target.mustShrink(t, planOf(t, sixEpisodes), nil)
+	requireOnBrokers(t, r.Plan, faults.DiskSlow, faults.PowerLoss)
+}
+
+func TestAPowerLossThatLosesMessagesFollowsABurst(t *testing.T) {
+	target := &slowTarget{fails: needs(faults.PowerLoss)}
+	r := target.mustShrink(t, planOf(t, sixEpisodes), nil)
+	if queue := r.Plan.Episodes[0].Queue; queue != faults.Publishing {
+		t.Errorf("the queue is %s", queue)
+	}
+}
+
 func TestWhichFailureOfACandidateCounts(t *testing.T) {
 	readBack := Fingerprint{Property: checker.NoDataLoss, Cause: "missing when read back"}
 	for name, c := range map[string]struct {

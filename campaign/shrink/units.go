@@ -97,8 +97,12 @@ func (b best) simplest() scenarios.Plan {
 		kept = append(kept, units[suspects[0]])
 	}
 	p := withPlainClients(withLeanWorkload(b.withOnly(kept...), b.symptom))
-	if len(p.Episodes) > 0 {
-		p = withEdited(p, 0, episodeEdits()...)
+	if len(p.Episodes) == 0 {
+		return p
+	}
+	p = withEdited(p, 0, episodeEdits()...)
+	if b.symptom.Property == checker.NoDataLoss {
+		p = withEdited(p, 0, publishUntilPowerLoss)
 	}
 	return p
 }
