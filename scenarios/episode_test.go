@@ -212,9 +212,27 @@ func TestTheLargestPlanOfEpisodesIsValid(t *testing.T) {
 	plansOf(t, "hazards", WorldProcess, 1, 2, "target.nodes=5", fmt.Sprint("episodes=", maxEpisodes))
 }
 
+func TestAnOmissionMayNameOnlyPartsOfEpisodes(t *testing.T) {
+	const text = "name: mine\nfaults: hazards\nomits: [{name: slow, reason: It tears., episodes: [slow-disk]}]\n"
+	for restore, want := range map[string]bool{"": false, "restore: slow": true} {
+		s, err := Parse("mine.yaml", []byte(text+restore), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		plan, err := Expand(s.In(WorldSim), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := slices.ContainsFunc(plan.Episodes, func(e Episode) bool { return e.Impairment == slowDisk }); got != want {
+			t.Errorf("%q: the plan has a slow disk: %v, want %v", restore, got, want)
+		}
+	}
+}
+
 func TestMistakesWithEpisodes(t *testing.T) {
 	for text, want := range map[string]string{
 		"episodes: 2\nworkload: {consume: after-chaos}":                    "remove workload.consume",
+		"episodes: 2\nomits: [{name: a, reason: b}]":                       "omits.0.restores is empty",
 		"episodes: 2\nfaults: files":                                       "needs a list of faults",
 		"episodes: 2\navoidable: [{name: a, reason: b, episodes: [paus]}]": "did you mean",
 	} {

@@ -60,7 +60,7 @@ func omissionKeys() []form.Key {
 		{Path: omitsKey, Shape: form.List, Hi: maxOmissions, About: "Known triggers of failures that the scenario leaves out. The plan and the verdict name each one, unless the key restore puts it back."},
 		{Path: "omits[].name", Shape: form.Slug, Required: true, About: "The name of the trigger, for the key restore."},
 		{Path: "omits[].reason", Shape: form.Text, Hi: maxReason, Required: true, About: "What is left out and why, in full sentences."},
-		{Path: "omits[].restores", Shape: form.Any, Form: "a mapping of key paths to single values", Required: true, About: "The keys that put the trigger back, with paths as for --set, such as faults.crash.chance: 100%. A --set flag overrides them."},
+		{Path: "omits[].restores", Shape: form.Any, Form: "a mapping of key paths to single values", About: "The keys that put the trigger back, with paths as for --set, such as faults.crash.chance: 100%. A --set flag overrides them. An entry needs this key or episodes."},
 		omittedPartsKey(omitsKey),
 		{Path: restoreKey, Shape: form.Slugs, Hi: maxOmissions, About: "The entries of omits to put back, or all. This key is meant for --set."},
 	}, avoidanceKeys()...)
@@ -140,8 +140,8 @@ func bindOmissions(v form.Values, root *form.Node) (left []Omission, err error) 
 		}
 		names = append(names, o.Name)
 		changes := r.texts(at+".restores", item.At("restores"))
-		if len(changes) == 0 {
-			r.fail(at+".restores", "is empty; list the keys that put the trigger back")
+		if len(changes)+len(r.List(at+"."+episodesKey, nil)) == 0 {
+			r.fail(at+".restores", "is empty; list the keys that put the trigger back, or name the omitted parts under episodes")
 		}
 		for _, path := range slices.Sorted(maps.Keys(changes)) {
 			if selectsOmissions(path) {

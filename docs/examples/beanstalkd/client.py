@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import base64
 import json
+import re
 import socket
 import sys
 import time
@@ -26,6 +27,8 @@ POLL = 0.02  # seconds between two attempts to reserve a job
 
 # The responses to put which mean that nothing was stored.
 REJECTIONS = ("DRAINING", "JOB_TOO_BIG", "OUT_OF_MEMORY")
+
+POSITION = re.compile(rb"[0-9A-Za-z._:-]{1,128}")
 
 
 class ServerError(Exception):
@@ -143,7 +146,10 @@ class Client:
                 raise
             time.sleep(min(POLL, request["wait_ms"] / 1000))
             return {"deliveries": []}
-        position, _, body = server.read_data(size).partition(b"\n")
+        job = server.read_data(size)
+        position, _, body = job.partition(b"\n")
+        if not POSITION.fullmatch(position):  # Pestle must see the damaged job
+            position, body = f"damaged-{job_id}".encode(), job
         delivery = {
             "handle": job_id,
             "body": base64.b64encode(body).decode(),
