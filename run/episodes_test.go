@@ -55,8 +55,9 @@ func struck(t *testing.T) *Machine {
 
 func TestNoEpisodeStartsBeforeTheBrokersServe(t *testing.T) {
 	play(t, struck(t), []script{
-		{30_000, "ready broker-1", "ready broker-1, phase quiet"},
-		{31_000, "published m1", ""},
+		{30_000, "ready broker-1", "ready broker-1"},
+		{30_500, "published m1", ""},
+		{31_000, "-", "phase quiet"},
 		{32_000, "delivered m1 consumer-a-1", "episode-ended, phase quiet-end"},
 		{32_010, "-", "episode-began, impose kill"},
 	})
@@ -72,7 +73,7 @@ func TestAQuickRecoveryOpensNoQuietWindow(t *testing.T) {
 func TestBrokersThatNeverServeAgainGetNoFurtherEpisode(t *testing.T) {
 	m := struck(t)
 	play(t, m, []script{
-		{1300, "ready broker-1", "ready broker-1"}, {1400, "published m1", ""}, {2210, "-", "phase quiet"},
+		{1300, "ready broker-1", "ready broker-1"}, {1400, "published m1", ""}, {2300, "-", "phase quiet"},
 		{10_000, "-", ""}, {12_000, "-", "episode-ended, phase quiet-end"},
 	})
 	if got := m.Faults()[1].Reason; got != faults.ReasonNotRecovered {

@@ -39,7 +39,8 @@ func (m *Machine) awaitService() (over bool) {
 	serves := allReady && m.unserved() == ""
 	hopeless := m.abandoned || m.broken || m.timedOut(r.since, m.serviceWithin(allReady))
 	if !serves && !hopeless {
-		e.recoversSlowly = e.recoversSlowly || allReady && m.now >= calmSince+faults.Settle
+		// A second blow may be about to meet a broker that has just become ready, and would cut the window short.
+		e.recoversSlowly = e.recoversSlowly || allReady && m.timedOut(r.since, faults.Settle)
 		return false
 	}
 	if !serves || m.abandoned {
