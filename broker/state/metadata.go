@@ -222,10 +222,17 @@ func (m *Metadata) Dropped(p *Partition) bool {
 // be stale.
 func (m *Metadata) Closed(t *Topic, id uint32) bool { return id <= m.channels && !t.Has(id) }
 
-// Apply applies one entry and returns the name of the affected topic.
+// Apply applies one entry and returns the name of the affected topic: the one that the entry names, or
+// else the one that has gained a partition.
 func (m *Metadata) Apply(kind uint8, payload []byte) (string, error) {
 	m.Changed = Change{}
+	lastPartition := m.Partitions
 	topic, err := m.apply(kind, payload)
+	if topic == "" && m.Partitions != lastPartition { // as when a policy creates its dead-letter topic
+		if t := m.TopicOf(m.Partitions); t != nil {
+			topic = t.Name
+		}
+	}
 	m.keepClusterNumber()
 	if kind == KindMembers || kind == KindMembership {
 		m.Settings.prune(m.hasOwner)
