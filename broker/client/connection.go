@@ -212,11 +212,11 @@ func (c *connections) FlushAll(now step.Time, fx *step.Effects) {
 }
 
 // HangUpRefused flushes and closes the consumer connections that were sent a fatal error.
-// It reports whether there were any, so that the caller can redeliver their messages in the
-// same step.
+// It reports whether there were any. Their messages are redelivered in the same step.
 func (c *connections) HangUpRefused(now step.Time, fx *step.Effects) (some bool) {
 	for _, cn := range c.touched {
 		if cn.Channel != nil && cn.session.Done() {
+			c.Progressed()
 			c.flush(now, cn, fx)
 			some = true
 		}
@@ -383,11 +383,7 @@ func (cn *Conn) Stats() step.ClientStats {
 
 // ServeResumed executes the buffered commands of connections that were unblocked.
 func (c *connections) ServeResumed(now step.Time, fx *step.Effects) {
-	for i := 0; i < len(c.resumed); i++ { // the loop body may append to c.resumed
-		c.serve(now, c.resumed[i], fx)
-	}
-	clear(c.resumed)
-	c.resumed = c.resumed[:0]
+	step.Drain(c.Loop, &c.resumed, func(cn *Conn) { c.serve(now, cn, fx) })
 }
 
 // Writing reports whether the connection has output that the network has not accepted yet.

@@ -43,8 +43,7 @@ func inSample(id nsq.MessageID, channel uint32, percent int64) bool {
 // FinishSkipped finishes the messages that consumers have skipped, and reports whether there
 // were any. As in nsqd, they do not appear in the consumer's own counters.
 func (c *connections) FinishSkipped(now step.Time) bool {
-	some := len(c.samplers) > 0
-	for _, cn := range c.samplers {
+	return step.Drain(c.Loop, &c.samplers, func(cn *Conn) {
 		c.Work.Add(len(cn.skipped))
 		finished := cn.Finished
 		cn.Skipping = true
@@ -55,8 +54,5 @@ func (c *connections) FinishSkipped(now step.Time) bool {
 		}
 		cn.Finished, cn.skipped, cn.Skipping = finished, cn.skipped[:0], false
 		c.relay.Resume(&cn.sub)
-	}
-	clear(c.samplers)
-	c.samplers = c.samplers[:0]
-	return some
+	})
 }

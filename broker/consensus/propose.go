@@ -63,6 +63,7 @@ func (c *Consensus) Propose(p proposal.Proposal) *proposal.Proposal {
 	if p.InTerm != 0 {
 		c.witness(step.FactProposed, p.Group, p.Kind, p.Payload)
 	}
+	c.Progressed()
 	p.Ticket = c.Token()
 	p.Queued = c.Now.Mono
 	c.encode(&p)
@@ -183,6 +184,7 @@ func (c *Consensus) submit(s *Replica, rule holdRule, fx *step.Effects) (blocked
 		if !c.submitOne(s, p, fx) {
 			return true
 		}
+		c.Progressed()
 	}
 	s.overload.backlogged = false
 	return o.Handed < len(o.All)

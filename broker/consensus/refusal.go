@@ -26,6 +26,7 @@ func (c *Consensus) fullRefusal() proposal.Refusal {
 // notifyRefused notifies a proposal's waiters, and the layer above, that the proposal will
 // never be committed.
 func (c *Consensus) notifyRefused(p *proposal.Proposal, why proposal.Refusal, fx *step.Effects) {
+	c.Progressed()
 	for _, w := range p.Waiting {
 		if p.Kind == state.KindPublish && why.Cause != proposal.CauseBusy {
 			fx.Point(step.PointPublishRefusedFull)

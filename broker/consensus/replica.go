@@ -127,6 +127,7 @@ func (c *Consensus) Run(now step.Time, fx *step.Effects) (moved bool) {
 				break
 			}
 			moved = true
+			c.Progressed()
 			for _, m := range withoutCopies(w.Messages) {
 				c.sendRaft(s, m, fx)
 			}
@@ -407,6 +408,7 @@ func (c *Consensus) placedRecord(p *unplaced, where journal.Position, fx *step.E
 // release performs the actions in h: it installs the snapshot, if any, and sends the Raft
 // responses.
 func (c *Consensus) release(h unsynced, fx *step.Effects) {
+	c.Progressed()
 	if h.installed != nil {
 		c.installSnapshot(h.replica, h.installed, fx)
 	}

@@ -79,29 +79,11 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 	c.consensus.BeginStep()
 	c.delivery.BeginStep()
 	c.endGraceEarly(now, fx)
-	for c.Recovered {
-		moved := c.consensus.Run(now, fx)
-		if c.Exited {
-			return
-		}
-		c.clients.ServeResumed(now, fx)
-		c.deliver(now, fx)
-		moved = c.clients.FinishSkipped(now) || moved
-		if c.Stopping == step.Draining {
-			c.delivery.ProposeAllLedgers(now)
-		}
-		c.consensus.HandInAll(fx)
-		released := !c.consensus.Pending() && c.consensus.Write(now, fx) // While Raft has more output, delay the write so that more entries share the sync.
-		wantedFile := c.writer.WantsFile
-		files := len(c.writer.Files)
-		c.writer.Retire(fx)
-		moved = moved || len(c.writer.Files) < files // The next file may be empty too.
-		c.writer.Compact(fx)
-		moved = moved || c.writer.WantsFile && !wantedFile // The next round ends the file.
-		moved = c.clients.HangUpRefused(now, fx) || moved
-		if !moved && !released && !c.consensus.Pending() && !c.writer.Writable() {
-			break
-		}
+	if c.Recovered {
+		c.runParts(now, fx)
+	}
+	if c.Exited {
+		return
 	}
 	c.writer.Cache.Trim()
 	if c.Recovered && !c.peers.Exist() { // A node with peers wakes up on every tick.
@@ -112,14 +94,6 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 	c.clients.FlushAll(now, fx)
 	c.relay.Flush()
 	c.peers.Flush(c.consensus.Begun(), fx)
-}
-
-// deliver passes messages to consumers and credit to leaders until neither has more to do.
-func (c *Core) deliver(now step.Time, fx *step.Effects) {
-	c.relay.Run(now, fx)
-	for c.delivery.Run(now, fx); c.relay.Exchange(now, fx); {
-		c.delivery.Run(now, fx)
-	}
 }
 
 func (c *Core) created(now step.Time, ev step.Event, fx *step.Effects) {

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/step"
@@ -169,14 +170,14 @@ func (c *Core) Stray() string {
 	return ""
 }
 
-// Idle describes work that the node could do for a channel but has left undone, or returns
-// "". After a step the result must be "", because each step runs until there is no more
-// progress.
+// Idle describes work that the node could do but has left undone, or returns "". After a step
+// the result must be "", because each step runs until there is no more progress. Idle finds some
+// work by doing it, so the node is unusable after any other result.
 func (c *Core) Idle() string {
 	if !c.isSettled() {
 		return ""
 	}
-	return c.delivery.Idle()
+	return cmp.Or(c.delivery.Idle(), c.unsettled())
 }
 
 func roleOf(leader, elects, learner bool) step.Role {

@@ -353,6 +353,7 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 			c.postponeFrom(i)
 			return
 		}
+		c.Progressed()
 		ch := c.awake[i]
 		c.settleOwner(ch)
 		ch.awake = false

@@ -14,6 +14,7 @@ type Loop struct {
 	Witness    func(Fact) // Observes the node for the simulator; nil in a real server.
 
 	lastToken uint64
+	progress  uint64 // Number of calls of Progressed.
 }
 
 // Phase is the progress of a graceful stop.

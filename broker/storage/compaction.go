@@ -328,7 +328,7 @@ func (w *Writer) writeRound() {
 	for _, record := range records {
 		where, ok := w.Put(record)
 		if !ok {
-			w.WantsFile = true
+			w.wantFile()
 			return
 		}
 		_, copies, err := state.DecodeCopies(record.Payload, where, nil)
@@ -392,6 +392,7 @@ func (w *Writer) finishMoves(fx *step.Effects) {
 			break
 		}
 		n++
+		w.Progressed()
 		p, m, stored := w.Group(x.group).Partition(x.partition), index.Message{}, false
 		if p != nil {
 			m, stored = p.Messages.At(x.Offset)

@@ -133,6 +133,7 @@ func (w *Writer) Retire(fx *step.Effects) {
 		}
 		w.dropRecyclable(fx)
 		w.recyclable, w.Files = w.Files[0], w.Files[1:]
+		w.Progressed()
 		if !w.canRecycle(w.recyclable) {
 			w.dropRecyclable(fx)
 		}

@@ -44,7 +44,8 @@ func (w *Writer) awaitsLargeMove() bool {
 	if last < 0 || w.compaction.round[last].Size <= LargeRecord || w.Room()-size >= w.reserve() || w.diskFull() {
 		return false
 	}
-	w.expected.move, w.WantsFile = size+w.reserve(), true
+	w.expected.move = size + w.reserve()
+	w.wantFile()
 	return true
 }
 

@@ -197,6 +197,7 @@ func (w *Writer) Put(r journal.Record) (journal.Position, bool) {
 		File:   w.Current().Seq,
 		Offset: w.At + w.openLen + journal.RecordHeaderSize,
 	}
+	w.Progressed()
 	w.open = append(w.open, r)
 	w.openLen += size
 	return where, true
@@ -439,8 +440,18 @@ func (w *Writer) PutHead(r journal.Record) journal.Position {
 func (w *Writer) PutUrgent(r journal.Record) bool {
 	_, ok := w.Put(r)
 	w.urgent = w.urgent || ok
-	w.WantsFile = w.WantsFile || !ok
+	if !ok {
+		w.wantFile()
+	}
 	return ok
+}
+
+// wantFile makes the next Write end the current file.
+func (w *Writer) wantFile() {
+	if !w.WantsFile {
+		w.WantsFile = true
+		w.Progressed()
+	}
 }
 
 // Write writes and syncs the pending records if it can, or ends a full file. The caller
@@ -492,7 +503,9 @@ func (w *Writer) Freeable(size int64) bool {
 		return false
 	}
 	fits := w.Room() >= size
-	w.WantsFile = w.WantsFile || !fits && w.next != nil
+	if !fits && w.next != nil {
+		w.wantFile()
+	}
 	return fits
 }
 
@@ -505,6 +518,7 @@ func (w *Writer) Freed(batch uint64) {
 			return
 		}
 		f.noted, f.freed = true, batch
+		w.Progressed()
 	}
 }
 

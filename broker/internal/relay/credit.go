@@ -123,19 +123,14 @@ func (r *Relay) wanted(s *Subscription) int64 {
 	return most
 }
 
-// lendAll redistributes the credit of all changed subscriptions, and reports whether
-// there were any.
-func (r *Relay) lendAll() bool {
-	some := len(r.changed) > 0
-	for _, s := range r.changed {
+// lendAll redistributes the credit of all changed subscriptions.
+func (r *Relay) lendAll() {
+	step.Drain(r.Loop, &r.changed, func(s *Subscription) {
 		if s.own != nil {
 			r.lend(s)
 			s.changed = false
 		}
-	}
-	clear(r.changed)
-	r.changed = r.changed[:0]
-	return some
+	})
 }
 
 // lend distributes a subscription's free credit, and tells the leaders.

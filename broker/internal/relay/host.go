@@ -205,8 +205,8 @@ func spanOf(offset uint64, count int64) state.Span {
 }
 
 // resumeStalled resumes some of the consumers that wait for room in a stream that has room
-// again, and reports whether there were any.
-func (r *Relay) resumeStalled(g *group) (resumed bool) {
+// again.
+func (r *Relay) resumeStalled(g *group) {
 	for _, x := range g.guests {
 		if len(x.stalled) == 0 || x.full() {
 			continue
@@ -219,9 +219,9 @@ func (r *Relay) resumeStalled(g *group) (resumed bool) {
 		}
 		r.Work.Add(n)
 		clear(x.stalled[:n])
-		x.stalled, resumed = x.stalled[n:], true
+		x.stalled = x.stalled[n:]
+		r.Progressed()
 	}
-	return resumed
 }
 
 // full reports whether the stream has as many bytes as it may send without an

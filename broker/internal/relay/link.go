@@ -58,6 +58,7 @@ func (r *Relay) follow(now step.Time, g *group) {
 	if lead == g.lead && (lead == 0 || s.Serving == g.session.term) {
 		return
 	}
+	r.Progressed()
 	r.closeLink(g)
 	if g.lead = lead; lead != 0 {
 		g.session = sessionID{term: s.Serving, life: r.Config.Salt, number: g.session.number + 1}

@@ -124,6 +124,7 @@ func (r *Relay) Run(now step.Time, fx *step.Effects) {
 		r.follow(now, r.group(id))
 	}
 	if tick {
+		r.Progressed()
 		r.delivery.Nodes = 1 + r.peers.Others(r.peers.Voters, nil)
 		for _, g := range r.groups {
 			r.tickLink(g, fx)
@@ -134,17 +135,16 @@ func (r *Relay) Run(now step.Time, fx *step.Effects) {
 }
 
 // Exchange redistributes credit, and carries out the sessions that this node has with
-// itself. It reports whether package delivery may have more to do as a result.
-func (r *Relay) Exchange(now step.Time, fx *step.Effects) (moved bool) {
+// itself.
+func (r *Relay) Exchange(now step.Time, fx *step.Effects) {
 	for {
-		moved = r.lendAll() || moved
+		r.lendAll()
 		for _, g := range r.groups {
-			moved = r.resumeStalled(g) || moved
+			r.resumeStalled(g)
 		}
 		if r.transmitAll(true); len(r.loopback) == 0 {
-			return moved
+			return
 		}
-		moved = true
 		r.receiveLooped(now, fx)
 	}
 }
@@ -182,14 +182,11 @@ func (r *Relay) Stop() {
 
 // receiveLooped handles the segments that this node has sent to itself.
 func (r *Relay) receiveLooped(now step.Time, fx *step.Effects) {
-	for i := 0; i < len(r.loopback); i++ { // the loop body may append to r.loopback
-		x := r.loopback[i]
+	step.Drain(r.Loop, &r.loopback, func(x looped) {
 		if err := r.receive(now, r.Config.Node, x.group, x.segment, fx); err != nil {
 			panic(fmt.Sprintf("relay: cannot decode this node's own record: %v", err))
 		}
-	}
-	clear(r.loopback)
-	r.loopback = r.loopback[:0]
+	})
 }
 
 // transmit sends the pending segments of a stream.
