@@ -14,6 +14,8 @@ type part struct {
 }
 
 // parts lists what Settle runs. Any order completes the work. This one follows the path of a message.
+//
+//det:table the parts of the core, written only by tests
 var parts = [...]part{
 	{"Raft's output", func(c *Core, now step.Time, fx *step.Effects) { c.consensus.Run(now, fx) }},
 	{"resumed connections", func(c *Core, now step.Time, fx *step.Effects) { c.clients.ServeResumed(now, fx) }},
