@@ -46,6 +46,8 @@ type Conn struct {
 	published int64
 	pubCounts step.PubCounts
 	skipped   []skippedMessage // messages outside the client's sample that are not finished yet
+
+	newestPublish *operation // the last of the linked publishes; see pipelined
 }
 
 // Opened registers a new connection and starts its heartbeat timer.

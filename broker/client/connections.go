@@ -75,6 +75,9 @@ func (c *connections) publish(now step.Time, cn *Conn, command nsq.Command, fx *
 	op.kind, op.topic, op.bodies, op.deferMS = opPublish, command.Topic, command.Bodies, command.DeferMS
 	op.extension, op.partition = command.Extension, command.Partition
 	op.conn, op.slot, op.verb = cn.id, command.Slot, command.Verb
+	if !cn.can(nsq.CapReceipts) {
+		cn.link(op)
+	}
 	c.ops.begin(now, op, fx)
 }
 

@@ -57,6 +57,7 @@ type operation struct {
 	conn step.ConnID // connection that sent the command, unless http is set
 	slot nsq.Slot
 	verb string
+	pipelined
 
 	http    bool // the operation came from an HTTP request
 	request step.RequestID
@@ -121,6 +122,7 @@ func (c *operations) finish(op *operation) {
 	c.Deadlines.Cancel(&op.timer)
 	*c.unanswered -= op.size
 	op.size = 0
+	op.unlink()
 }
 
 // advanceOrWait advances an operation, and queues it on its topic if it has to wait.
@@ -203,6 +205,7 @@ func (op *operation) Committed(fx *step.Effects) {
 }
 
 func (op *operation) Failed(why string, fx *step.Effects) {
+	op.entryRefused = true
 	if op.Cause == proposal.CauseBusy {
 		op.core.deny(op, codeRefused, why, fx)
 		return
@@ -224,6 +227,10 @@ func (op *operation) GiveUp(fx *step.Effects) {
 // creates the topic, unless that entry is already pending.
 func (c *operations) advance(now step.Time, op *operation, fx *step.Effects) (over bool) {
 	c.Work++
+	if op.withdrawn {
+		c.finish(op)
+		return true
+	}
 	if c.Meta.Level < state.Level2 && op.feature() != "" {
 		return c.awaitLevel(op, fx)
 	}
@@ -374,10 +381,17 @@ func (c *operations) deny(op *operation, code, why string, fx *step.Effects) {
 // operation is refused, it has had and will have no effect, except that it may have created its
 // topic.
 func (c *operations) fail(op *operation, code, why string, fx *step.Effects) {
+	if op.withdrawn {
+		c.finish(op)
+		return
+	}
 	if op.created && (code == consensus.CodeReadOnly || code == codeDiskFull || code == codeExiting) { // these promise that nothing was written
 		code, why = consensus.CodeQuorumLost, "the creation is stored, but not confirmed on every partition, so repeat it; opening a partition failed with "+code
 	}
 	c.countRefusal(op, code, fx)
+	if cn := op.sender; cn != nil && !cn.dead {
+		c.withdrawAfter(op, cn, fx)
+	}
 	c.finish(op)
 	if op.http {
 		op.respond(code, why, fx)

@@ -136,7 +136,7 @@ func TestARefusedSubEndsTheConnection(t *testing.T) {
 func TestResponsesAfterFatalErrorAreDropped(t *testing.T) {
 	s, c := opened(t, pubs(4)+"PUB incomplete")
 	s.Reply(c[3].Slot, "four")
-	s.Fail(c[1].Slot, CodePubFailed, "disk full")
+	s.Fail(c[1].Slot, CodePubFailed, "QUORUM_LOST no majority")
 	s.Feed([]byte("NOP\n"))
 	if got := commands(s); got != nil || s.Buffered() != 0 {
 		t.Errorf("%v, %d bytes held; a fatal error ends parsing", got, s.Buffered())
@@ -145,7 +145,7 @@ func TestResponsesAfterFatalErrorAreDropped(t *testing.T) {
 		t.Error("done before the first PUB was answered")
 	}
 	s.Reply(c[0].Slot, OK)
-	wantOut(t, s, "> OK", "! E_PUB_FAILED disk full")
+	wantOut(t, s, "> OK", "! E_PUB_FAILED QUORUM_LOST no majority")
 	if !s.Done() || s.Pending() != 0 {
 		t.Errorf("done %v, %d pending; want an end and nothing pending", s.Done(), s.Pending())
 	}

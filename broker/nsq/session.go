@@ -32,9 +32,9 @@ const readAhead = 64 << 10
 //
 // Session checks syntax, state and limits, so every command that Next returns is valid. An
 // error that it detects takes a slot like any other response, and so cannot overtake the OK
-// of an earlier command. After a fatal error, parsing stops and later responses are
-// discarded. Commands that Next has already returned may still take effect without the
-// client learning of it.
+// of an earlier command. After a fatal error, parsing stops. The caller must still answer
+// the commands that Next has already returned, because the error may wait for their outcomes:
+// no client is told that a stored message was refused.
 type Session struct {
 	limits   Limits
 	identity *Identity
@@ -65,6 +65,9 @@ type Session struct {
 	ended     bool     // the connection's final frame is in the output buffer
 	out       []byte
 
+	queued   [effects]int // number of responses with each effect
+	draining bool         // a fatal error was sent, and the connection ends after the remaining responses
+
 	okFrame    []byte // the response to every publish, encoded once
 	lastOutput int    // size of the latest output that the caller took
 }
@@ -74,6 +77,9 @@ type answer struct {
 	given bool
 	frame []byte // encoded frame; nil to close the connection without an error frame
 	last  bool   // close the connection after this response
+
+	refused bool   // the response is an error that rules out any effect
+	effect  effect // set by setEffect
 }
 
 // NewSession returns the session for a newly accepted connection. The host part of remote,
@@ -175,6 +181,7 @@ func (s *Session) apply(c *Command) {
 		s.sub = c.Slot
 	case CmdPub:
 		c.Slot = s.reserveSlot()
+		s.setEffect(c.Slot, unanswered)
 	case CmdCls:
 		c.Slot = s.reserveSlot()
 		s.state = StateClosing
@@ -184,7 +191,16 @@ func (s *Session) apply(c *Command) {
 // reserveSlot adds a pending response to the queue and returns its sequence number.
 func (s *Session) reserveSlot() Slot {
 	s.responses = append(s.responses, answer{})
+	s.queued[storedNothing]++
 	return s.first + Slot(len(s.responses)) - 1
+}
+
+// setEffect changes the effect of a queued response.
+func (s *Session) setEffect(slot Slot, e effect) {
+	a := &s.responses[slot-s.first]
+	s.queued[a.effect]--
+	s.queued[e]++
+	a.effect = e
 }
 
 // Refuse rejects the incomplete command with a fatal E_INVALID error, which is sent after
@@ -236,7 +252,8 @@ func (s *Session) Subscribed(slot Slot) {
 
 // Fail sends an error frame, with a code and a human-readable text, for the command that
 // has the given Command.Slot. A fatal code stops parsing immediately, and ends the
-// connection once the frame is sent.
+// connection once the frame is sent. A failed publish counts as not stored, unless the text
+// starts with a cause whose effect is unknown.
 //
 // For a command without a response, pass slot 0 to send the frame immediately. A fatal error
 // must wait for its turn, because clients attribute it to their oldest pending command.
@@ -245,7 +262,7 @@ func (s *Session) Fail(slot Slot, code Code, text string) {
 	if text != "" {
 		body += " " + text
 	}
-	a := answer{frame: AppendFrame(nil, FrameError, []byte(body)), last: code.Fatal()}
+	a := answer{frame: AppendFrame(nil, FrameError, []byte(body)), last: code.Fatal(), refused: !saysUnknown(text)}
 	if s.wantsReceipt(slot) && code.Info().Closes == ClosesWithoutReceipts {
 		a.last = false
 	}
@@ -268,10 +285,25 @@ func (s *Session) setResponse(slot Slot, a answer) {
 	if slot < s.first || slot-s.first >= Slot(len(s.responses)) || s.responses[slot-s.first].given {
 		panic(fmt.Sprintf("nsq: slot %d is not waiting for a response", slot))
 	}
-	a.given = true
+	if s.responses[slot-s.first].effect == unanswered {
+		s.setEffect(slot, a.effectOnPublish())
+	}
+	a.given, a.effect = true, s.responses[slot-s.first].effect
 	s.responses[slot-s.first] = a
+	s.sendReady()
+}
+
+// sendReady sends the responses at the head of the queue that need not wait.
+func (s *Session) sendReady() {
 	for len(s.responses) > 0 && s.responses[0].given {
 		next := s.responses[0]
+		if next.last && !s.prepareFatal(&next) {
+			return
+		}
+		if s.draining && len(s.responses) == 1 {
+			next.last = true
+		}
+		s.queued[next.effect]--
 		if s.first == s.sub {
 			s.sub = 0
 		}
