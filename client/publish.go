@@ -184,6 +184,9 @@ type publish struct {
 	lastFailure error
 	maybeStored bool // an earlier attempt had an unknown outcome
 
+	sentAt time.Time     // of the latest attempt
+	needs  time.Duration // the time that a retry must have left; 0 unless the node was busy
+
 	ctx          context.Context
 	stopWatching func() bool // ends the watch on the context; may be nil
 	async        bool

@@ -146,12 +146,14 @@ func (pub *publisher) dispatch(p *publish) {
 		pub.abandon(p, p.ctx.Err())
 	case pub.closed:
 		pub.abandon(p, ErrClosed)
+	case r.usable() && p.isTooLateToRetry():
+		pub.abandon(p, errTooLateToRetry)
 	case r.usable():
 		r.send(p)
 	case r.denied:
 		pub.end(p, r.problem)
 	default:
-		p.lastFailure = cmp.Or(r.problem, p.lastFailure, ErrUnavailable)
+		p.lastFailure = cmp.Or(r.problem, p.lastFailure, r.whyOffline())
 		if p.stage, pub.offline = offline, append(pub.offline, p); len(pub.routes) > 1 {
 			pub.buffer.holdUp(p)
 		}

@@ -23,6 +23,7 @@ type route struct {
 	pings      []chan<- error
 	progressed bool  // the connection has given some publish its result
 	leaving    error // why the route moves to another node once nothing is in flight; nil if it stays
+	search     search
 
 	problem error // why every node has failed; nil until then
 	denied  bool  // the problem is not temporary
@@ -110,19 +111,28 @@ func (r *route) handle(notice *nsq.Notice) {
 	r.retire(p)
 }
 
-// refuse handles an error frame for a publish. A node without a quorum may be in a minority, so
-// a temporary failure also makes the route reconnect, at most twice a second. Even the same address
-// may then lead to another node.
+// refuse handles an error frame for a publish.
 func (r *route) refuse(p *publish, f nsq.Failure) {
 	err := newBrokerError(r.conn.Address, f)
-	if sameEverywhere := !err.info.Retry || err.Code == "TOPIC_FULL"; !sameEverywhere && time.Since(r.since) >= firstBackoff {
-		r.leave(err)
-	}
+	r.moveAfter(err)
+	p.noteRefusal(err)
 	if err.info.Retry {
 		r.buffer.holdUp(p)
 	}
 	r.progressed = r.progressed || !err.info.Retry
 	r.failAttempt(p, err, err.info.Unknown, err.info.Retry || deniesAccess(f.Code) && r.link.hasOldToken())
+}
+
+// moveAfter makes the route reconnect after a temporary failure, at most twice a second. A node
+// without a quorum may be in a minority, and even the same address may then lead to another node.
+func (r *route) moveAfter(err *BrokerError) {
+	sameEverywhere := !err.info.Retry || err.Code == "TOPIC_FULL"
+	if sameEverywhere || !r.usable() || time.Since(r.since) < firstBackoff {
+		return
+	}
+	if err.Code != codeBusy || r.search.mayMove(len(r.cfg.Clusters[r.cluster])) {
+		r.leave(err)
+	}
 }
 
 // deniesAccess reports whether an error frame is one of those after which a broker has not even
@@ -150,6 +160,7 @@ func (r *route) send(p *publish) {
 		return
 	}
 	r.sent, p.stage, p.last = append(r.sent, p), sent, r
+	p.sentAt = time.Now()
 }
 
 func (r *route) ping(pong chan<- error) error {

@@ -8,6 +8,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Mapping
 from typing import Generic, TypeVar
 
+from ._busy import BUSY, Search
 from ._connection import Connection
 from ._errors import Error, log
 from ._options import State
@@ -40,11 +41,13 @@ class Link(Generic[C]):
     ) -> None:
         self.failures: dict[str, Error] = {}  # by address, since the last success
         self.fatal = False  # every node has refused the client for a reason that waiting does not cure
+        self.busy: Error | None = None  # the refusal because of which the link is moving to another node
         self._config, self._stats, self._create, self._changed = shared.config, shared.stats, create, changed
         self._addresses = deque(random.sample(addresses, len(addresses)))
         self._connection: C | None = None
         self._ready_at = 0.0
         self._leaving = ""  # why the connection takes no new commands
+        self._search = Search()
         self._task: asyncio.Task[None] | None = None
 
     @property
@@ -66,10 +69,15 @@ class Link(Generic[C]):
             self._task.cancel()
         return self._connection
 
-    def move(self) -> None:
+    def move(self, refusal: Error) -> None:
         """Leave a node that may be cut off, at most once a second. Even the same address may lead to another."""
-        if self._is_stable():
+        if not self.connection or not self._is_stable():
+            return
+        if refusal.code != BUSY:
             self.leave("it refuses publishes")
+        elif self._search.may_move(len(self._addresses)):
+            self.busy = refusal
+            self.leave("it is busy")
 
     def leave(self, reason: str) -> None:
         """Reconnect once the node has responded to all commands."""
@@ -107,6 +115,7 @@ class Link(Generic[C]):
             self.failures = {} if connection.has_old_token else {**self.failures, address: error}
             return False
         self._connection, self._ready_at, self._leaving, self.failures = connection, time.monotonic(), "", {}
+        self.busy = None
         self._enter(State.READY)
         self._changed()
         await connection.ended.wait()

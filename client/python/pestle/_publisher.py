@@ -13,6 +13,7 @@ from typing import Literal
 from . import _trace as trace
 from . import _wire as wire
 from ._buffer import Buffer, Share
+from ._busy import BUSY, time_for_retry
 from ._connection import DENIALS, Connection
 from ._errors import Error, NotStored, OutcomeUnknown, log, look_up
 from ._failures import Failures, Submit
@@ -58,6 +59,8 @@ class Publish:
     maybe_stored: bool = False  # an earlier attempt had an unknown outcome
     failures: int = 0
     error: Error | None = None  # of the latest attempt
+    sent_at: float = 0.0  # of the latest attempt, by the event loop's clock
+    needs: float = 0.0  # the time that a retry must have left; 0 unless the node was busy
 
     @property
     def size(self) -> int:
@@ -66,6 +69,12 @@ class Publish:
     @property
     def is_unknown(self) -> bool:
         return self.maybe_stored or self.stage == "sent"
+
+    def explain_wait(self) -> Error:
+        """Return why the publish has no connection. Unless a node has failed, that is the refusal before the move."""
+        if any(link.failures for link in self.links):
+            return explain(self.links)
+        return self.error or next((link.busy for link in self.links if link.busy), None) or explain(self.links)
 
 
 class Publisher:
@@ -181,10 +190,14 @@ class Publisher:
                 self._hold_up(publish)
 
     def _send_on(self, publish: Publish, link: Link[Connection], connection: Connection) -> None:
-        limit = connection.limits["max_msg_size"]
+        now, limit = connection.loop.time(), connection.limits["max_msg_size"]
+        if publish.needs and not publish.maybe_stored and self._undecided[publish].when() - now < publish.needs:
+            publish.stage = "backing off"
+            self._give_up(publish, "timed out, because too little time is left for another attempt")
+            return
         for head, size in publish.heads:
             if size <= limit:
-                publish.stage = "sent"
+                publish.stage, publish.sent_at = "sent", now
                 connection.request(head, partial(self._handle_response, publish, link, connection), publish.body)
                 return
         self._fail(publish, Error(f"it has {size} bytes, and --max-msg-size is {limit}", "MSG_TOO_BIG"))
@@ -228,7 +241,9 @@ class Publisher:
         publish.maybe_stored |= look_up(error.code).unknown and not unread
         connection.progressed |= not error.retryable
         if error.retryable and error.code != "TOPIC_FULL":  # A topic is full at every node.
-            link.move()
+            link.move(error)
+        waited = connection.loop.time() - publish.sent_at
+        publish.needs = max(publish.needs, time_for_retry(waited)) if error.code == BUSY else 0
         useful = error.retryable or (error.code in DENIALS and connection.has_old_token)
         if publish.outcome.done() or not useful or (publish.maybe_stored and not publish.idempotent):
             self._fail(publish, error)
@@ -240,9 +255,11 @@ class Publisher:
             self._hold_up(publish)
 
     def _give_up(self, publish: Publish, reason: str) -> None:
-        cause = explain(publish.links) if publish.stage == "offline" else publish.error
+        cause = publish.explain_wait() if publish.stage == "offline" else publish.error
         if publish.stage == "wants room":
             reason += " while the buffer of pending publishes was full"
+        elif publish.stage == "sent" and cause:
+            reason += " during a retry; the attempt before it had failed"
         self._fail(publish, Error(f"{reason}: {cause}" if cause else reason, cause.code if cause else "", True))
 
     def _decide(self, publish: Publish) -> bool:
