@@ -30,6 +30,11 @@ type Simulation struct {
 	AimedRequests bool `json:"aimed_requests,omitempty"`
 	// ReadTime is the mean time, in ns, of a read from a broker's disk. 0 stands for the 0.1 ms of an SSD.
 	ReadTime int64 `json:"read_time,omitempty"`
+	// PeerStreams connects the brokers by ordered streams of frames, as real ones are. Otherwise they
+	// exchange datagrams.
+	PeerStreams bool `json:"peer_streams,omitempty"`
+	// DiskThroughput is the rate, in bytes per second, at which a broker's disk stores what it syncs. 0 means no limit.
+	DiskThroughput int64 `json:"disk_throughput,omitempty"`
 	// PastInvariants lets the run go on after a broker has broken an invariant, as a run with real
 	// processes does. The run can then show the harm that follows, such as a loss.
 	PastInvariants bool `json:"past_invariants,omitempty"`
@@ -52,6 +57,8 @@ const (
 	maxLongWaits = 5 * year
 
 	minReadTime, maxReadTime = millisecond, 8 * millisecond
+
+	minDiskThroughput, maxDiskThroughput = 8 << 20, 512 << 20
 )
 
 // setting describes one entry of Simulation.Thresholds or Simulation.Origins. Its name is
@@ -194,6 +201,12 @@ func simulationFeatures() []feature {
 		{name: "slow-reads", stream: "slow-reads", about: "Each read from a broker's disk takes 1 to 8 ms, so settings and consumers change while messages are being read.", apply: func(r *random.Stream, p *Plan) {
 			p.Simulation.ReadTime = r.Between(minReadTime/millisecond, maxReadTime/millisecond) * millisecond
 		}},
+		{name: "peer-streams", stream: "peer-streams", about: "Brokers send each other frames as real ones do, in ordered streams that queue, stall, break and reconnect. Otherwise they exchange datagrams.", apply: func(_ *random.Stream, p *Plan) {
+			p.Simulation.PeerStreams = true
+		}},
+		{name: "disk-throughput", stream: "disk-throughput", about: "A broker's disk stores 8 to 512 MiB a second, so a large sync takes longer than a small one.", apply: func(r *random.Stream, p *Plan) {
+			p.Simulation.DiskThroughput = minDiskThroughput << r.Between(0, 6)
+		}},
 	}
 	for i := range list {
 		list[i].about += " It applies only in simulation, and does not count towards few.features."
@@ -240,7 +253,7 @@ func drawOrigins(r *random.Stream, p *Plan) {
 func (s Simulation) HasEpilogue() bool { return s.Limits || s.LongWaits > 0 || s.WrongStarts }
 
 func (s Simulation) isSet() bool {
-	return len(s.Thresholds)+len(s.Origins) > 0 || s.OneBroker || s.AimedRequests || s.ReadTime != 0 || s.HasEpilogue()
+	return len(s.Thresholds)+len(s.Origins) > 0 || s.OneBroker || s.AimedRequests || s.ReadTime != 0 || s.PeerStreams || s.DiskThroughput != 0 || s.HasEpilogue()
 }
 
 // validate returns an error for the first setting that is unknown or out of range.
@@ -252,6 +265,11 @@ func (s Simulation) validate() error {
 	}
 	if s.ReadTime != 0 {
 		if err := inRange("read_time", s.ReadTime, minReadTime, maxReadTime); err != nil {
+			return err
+		}
+	}
+	if s.DiskThroughput != 0 {
+		if err := inRange("disk_throughput", s.DiskThroughput, minDiskThroughput, maxDiskThroughput); err != nil {
 			return err
 		}
 	}
@@ -283,6 +301,12 @@ func (s Simulation) describe(b *strings.Builder) {
 	}
 	if s.ReadTime != 0 {
 		fmt.Fprintf(b, "a read from a disk takes %s\n", form.FormatDuration(s.ReadTime))
+	}
+	if s.PeerStreams {
+		b.WriteString("brokers are connected by streams\n")
+	}
+	if s.DiskThroughput != 0 {
+		fmt.Fprintf(b, "a disk stores %d MiB/s\n", s.DiskThroughput>>20)
 	}
 	var checks []string
 	if s.WrongStarts {

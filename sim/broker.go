@@ -135,6 +135,7 @@ func (b *broker) boot(now int64) {
 	b.raftStream = random.New(b.seed, "consensus", b.name, strconv.Itoa(b.incarnations))
 	b.restartClock(now)
 	b.net.Listen(b.host)
+	b.peerStreams.Start(b.host)
 	cfg := b.config()
 	cfg.Guards = b.tuning.guards // trial recoveries do not count
 	cfg.PoisonBuffers = true
@@ -412,5 +413,6 @@ func (b *broker) gone(now int64, power bool) {
 		b.api = nil
 	}
 	b.disk.Crash(how)
+	b.peerStreams.Exit(now, b.host, power)
 	b.core, b.ready = nil, false
 }

@@ -1,13 +1,6 @@
 package sim
 
-import (
-	"bytes"
-	"fmt"
-
-	"pestle/broker/step"
-	"pestle/sim/network"
-	"pestle/sim/schedule"
-)
+import "pestle/broker/step"
 
 // joins reports whether the broker joins the cluster later instead of being an initial
 // member.
@@ -22,25 +15,4 @@ func (b *broker) members() (list []step.Member) {
 		}
 	}
 	return list
-}
-
-// sendToPeer sends the message in e to the broker that e names.
-func (b *broker) sendToPeer(now int64, e *step.Effect) {
-	to := b.process.world.process(e.Text)
-	if to == nil {
-		b.fail(fmt.Errorf("%s sent a message to node %d at address %q, but this run has no such process", b.name, e.Node, e.Text))
-		return
-	}
-	b.datagrams.Send(now, network.Packet{From: b.host, To: to.host, Data: bytes.Clone(e.Data)})
-}
-
-// deliverDatagram delivers a datagram to its broker. It is dropped if the broker is not
-// running, and buffered, as by a kernel, if the broker is paused.
-func (w *world) deliverDatagram(ev schedule.Event) {
-	packet, ok := w.datagrams.Step(ev)
-	if !ok {
-		return
-	}
-	w.input = input{event: schedule.Event{Kind: evPeerMessage}, peerMessage: packet.Data}
-	w.processes[packet.To].deliver(ev.At, &w.input)
 }

@@ -34,10 +34,10 @@
 // # Clusters
 //
 // If Target.Nodes is above one, the brokers form a cluster. Their messages to each other
-// are datagrams on the same links as all other traffic. In some runs these are lost,
-// duplicated or delayed even without a fault. The Raft library draws its election timeouts
-// from crypto/rand, which package sim/chance redirects for one run at a time. Each
-// incarnation of a broker draws from its own stream.
+// travel in ordered streams if the plan sets Simulation.PeerStreams. Otherwise they are
+// datagrams, which some runs lose, duplicate or delay even without a fault. The Raft library
+// draws its election timeouts from crypto/rand, which package sim/chance redirects for one
+// run at a time. Each incarnation of a broker draws from its own stream.
 //
 // Package sim/invariant checks the cluster from outside: each broker after each of its
 // events, the durable disk contents periodically and at every exit, and the statistics once

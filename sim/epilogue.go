@@ -194,7 +194,7 @@ func (e *epilogue) settle() {
 }
 
 func (e *epilogue) isSettled() bool {
-	if e.queue.Has(datagramActor) || slices.ContainsFunc(e.members, func(b *broker) bool { return b.running && (!b.ready || len(b.batch) > 0 || b.changesDiskNow()) }) {
+	if e.peers.InTransit() || slices.ContainsFunc(e.members, func(b *broker) bool { return b.running && (!b.ready || len(b.batch) > 0 || b.changesDiskNow()) }) {
 		return false
 	}
 	for group := range e.groups() {

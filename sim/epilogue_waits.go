@@ -297,7 +297,7 @@ func (k *waitCheck) disrupt(downtime int64) {
 			c.close()
 		}
 	}
-	k.await(epiloguePatience, func() bool { return !k.queue.Has(datagramActor) })
+	k.await(epiloguePatience, func() bool { return !k.peers.InTransit() })
 	k.skip(downtime)
 	k.startMembers()
 	k.connectSilent()

@@ -16,11 +16,15 @@ func networkInjection(k faults.Kind) (injection, bool) {
 		return injection{begin: injectRefusal, end: healLinkFault}, true
 	case faults.Reset:
 		return injection{
-			begin: func(w *world, now int64, a action) { w.notifyReset(now, a, w.net.Reset(now, a.process.host)) },
+			begin: func(w *world, now int64, a action) {
+				w.peerStreams.Reset(now, a.process.host)
+				w.notifyReset(now, a, w.net.Reset(now, a.process.host))
+			},
 		}, true
 	case faults.HalfOpen:
 		return injection{
 			begin: func(w *world, now int64, a action) {
+				w.peerStreams.Reset(now, a.process.host)
 				w.notifyReset(now, a, w.net.HalfOpen(a.process.host, now+a.fault.For))
 			},
 			end: func(w *world, now int64, a action) { w.net.Unsilence(now, a.process.host) },

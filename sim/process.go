@@ -74,7 +74,7 @@ type node interface {
 // Kinds of process events. A stands for the argument field of schedule.Event.
 const (
 	evNotice      uint8 = iota // an event on a connection; delivered directly, not through the event queue
-	evPeerMessage              // a datagram from another broker; delivered directly, not through the event queue
+	evPeerMessage              // a frame from another broker; delivered directly, not through the event queue
 	evBoot
 	evTimer     // timer number A fires
 	evTerminate // a graceful shutdown is requested

@@ -20,11 +20,11 @@ import (
 	"pestle/systems/target"
 )
 
-// Actor IDs in the event queue: network streams, datagrams, the harness, and then one ID
+// Actor IDs in the event queue: network streams, frames between brokers, the harness, and then one ID
 // per process, in order of network host.
 const (
 	networkActor schedule.Actor = iota
-	datagramActor
+	peerActor
 	hostActor
 	firstProcess
 )
@@ -50,7 +50,7 @@ type world struct {
 
 	queue     *schedule.Queue
 	net       *network.Network
-	datagrams *network.Datagrams // carries messages between brokers
+	peers     peerNetwork
 	raftRand  *raftRandom
 	trace     trace
 	record    *recorder
@@ -60,6 +60,8 @@ type world struct {
 	tenants   *sideClients // nil if the plan has none
 	side      *sideClients // nil if the plan has no side topics
 	input     input        // the input being delivered; reused to avoid allocations
+
+	peerStreams *network.Frames // the same as peers, or idle if the brokers exchange datagrams
 
 	tuning      tuning
 	lastMembers []*broker // the brokers that were healthy members at the end of the workload
@@ -104,7 +106,7 @@ func newWorld(o Options, source *raftRandom) (*world, error) {
 	w.net.Felt = func(ref int, from, to network.Host) {
 		w.faultTookEffect(ref, w.processes[from].name, w.processes[to].name)
 	}
-	w.datagrams = network.NewDatagrams(w.net, datagramActor, w.datagramProfile())
+	w.connectPeers()
 	w.watch = &watch{Watch: invariant.New(), remains: o.remains}
 	stream := 1 // next history stream; stream 0 belongs to the harness
 	for _, p := range scenarios.Cast(w.plan) {
@@ -147,6 +149,7 @@ func (w *world) addBroker(number uint64) *broker {
 		times.Read = disk.Span{Min: read - read/4, Mean: read / 4}
 	}
 	b.disk = disk.New(random.New(w.seed, "disk", name), times)
+	b.disk.SetThroughput(w.plan.Simulation.DiskThroughput)
 	if w.plan.Target.Disk == target.DiskLying {
 		b.disk.Inject(disk.Fault{Kind: disk.Lying})
 	}
@@ -195,22 +198,6 @@ func (w *world) networkProfile() network.Profile {
 		p.AsymmetryPermille, p.MaxAsymmetry = n.Asymmetry, n.SlowerBy
 	}
 	return p
-}
-
-// datagramProfile returns the rates at which messages between brokers are lost, duplicated
-// and reordered without any fault. Each rate is zero in half of the runs.
-func (w *world) datagramProfile() network.DatagramProfile {
-	r := random.New(w.seed, "datagrams")
-	sometimes := func(most int64) int64 {
-		if r.Permille(500) {
-			return 0
-		}
-		return r.Between(0, most)
-	}
-	return network.DatagramProfile{
-		LossPermille: sometimes(10), DuplicatePermille: sometimes(10),
-		ReorderPermille: sometimes(20), MaxReorder: r.Between(millisecond, 50*millisecond),
-	}
 }
 
 // fail ends the run with a harness error. Only the first error is kept.
@@ -265,8 +252,8 @@ func (w *world) dispatch(ev schedule.Event) {
 	switch ev.To {
 	case networkActor:
 		w.notify(ev.At, w.net.Step(ev.At, ev))
-	case datagramActor:
-		w.deliverDatagram(ev)
+	case peerActor:
+		w.deliverFrame(ev)
 	case hostActor:
 		w.handleHostEvent(ev.At, ev.Kind, ev.A, ev.B)
 	default:
@@ -292,7 +279,7 @@ func (w *world) result() Result {
 		TraceHash: w.trace.sum(), Checkpoints: w.trace.checkpoints, Events: w.trace.events, Steps: w.steps,
 		Elapsed: w.now(), Faults: w.runMachine.Faults(), WarmedUp: w.runMachine.WarmedUp(), Partial: w.stopped,
 	}
-	r.Points, r.Met = w.pointCounts(), w.datagrams.Met()
+	r.Points, r.Met = w.pointCounts(), w.peers.Met()
 	r.Guards = w.guardCounts()
 	for i := range w.record.streams {
 		if s := &w.record.streams[i]; s.keeps == nil {

@@ -15,6 +15,7 @@ func (s *search) simplifySimulation(ctx context.Context) {
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.OneBroker = false })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.AimedRequests = false })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.ReadTime = 0 })
+	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.DiskThroughput = 0 })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.Limits = false })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.LongWaits = 0 })
 	for _, field := range []func(*scenarios.Plan) *map[string]int64{

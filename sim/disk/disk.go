@@ -99,10 +99,11 @@ type Outcome struct {
 
 // Disk is the simulated disk of one node.
 type Disk struct {
-	options   Options
-	latency   *random.Stream // PRNG for latencies; separate, so that a fault does not shift later latencies
-	faultRand *random.Stream // PRNG that decides whether and where a fault takes effect
-	crash     *random.Stream // PRNG that decides which data survives a crash
+	options    Options
+	throughput int64          // bytes per second that a sync stores; 0 means unlimited
+	latency    *random.Stream // PRNG for latencies; separate, so that a fault does not shift later latencies
+	faultRand  *random.Stream // PRNG that decides whether and where a fault takes effect
+	crash      *random.Stream // PRNG that decides which data survives a crash
 
 	names   directory // the directory as the running system sees it
 	durable directory // the directory as it is stored on the medium
@@ -309,7 +310,7 @@ func (d *Disk) Sync(name uint64) Outcome {
 	}
 	d.begin(syncing, name)
 	f := d.names.file(name)
-	took := d.draw(d.options.Sync)
+	took := d.draw(d.options.Sync) + d.storeTime(f)
 	if f == nil {
 		return d.fail(took, "sync journal file %d: file does not exist", name)
 	}

@@ -142,7 +142,7 @@ func (d *Disk) BeginSync(n Inode) Flush {
 	if n.f != nil {
 		span, dirty = d.options.Sync, d.dirty(n.f)
 	}
-	s := Flush{Latency: d.draw(span), file: n.f, fails: dirty && d.callFails(SyncError, n.f, nil)}
+	s := Flush{Latency: d.draw(span) + d.storeTime(n.f), file: n.f, fails: dirty && d.callFails(SyncError, n.f, nil)}
 	if !s.fails && (dirty && d.faultHits(Lying) || d.Lies()) {
 		s.Latency, s.ignored = 0, true
 	}

@@ -7,7 +7,7 @@ import (
 	"pestle/history/random"
 )
 
-const microsecond = 1000 // ns
+const microsecond, second = 1000, 1_000_000_000 // ns
 
 // maxSpan is the largest allowed latency, in ns. It ensures that multiplying by a Slow
 // fault's factor cannot overflow.
@@ -64,6 +64,24 @@ func (d *Disk) draw(s Span) int64 {
 		took *= d.faults[Slow].Factor
 	}
 	return took
+}
+
+// SetThroughput sets the bytes per second at which a sync stores a file's pending writes. 0 means no
+// limit. Writes and reads reach only the page cache, so their size costs no time.
+func (d *Disk) SetThroughput(bytesPerSecond int64) { d.throughput = bytesPerSecond }
+
+// storeTime returns the time in ns that the pending writes of f add to its sync. f may be nil.
+func (d *Disk) storeTime(f *file) int64 {
+	if d.throughput == 0 || f == nil {
+		return 0
+	}
+	bytes := int64(0)
+	for i := range d.pending {
+		if o := &d.pending[i]; o.file == f && !o.entry {
+			bytes += o.n
+		}
+	}
+	return bytes * second / d.throughput
 }
 
 // exponential returns a roughly exponential random value with the given mean, using only

@@ -116,3 +116,24 @@ func TestLongestLatency(t *testing.T) {
 		}()
 	}
 }
+
+func TestASyncTakesTimeForItsOwnPendingBytes(t *testing.T) {
+	d := New(random.New(1, "disk"), Options{})
+	d.SetThroughput(1000)
+	file, other := d.Link(1), d.Link(2)
+	for _, n := range []Inode{file, file, other} {
+		if _, _, err := d.WriteAt(n, n.Size(), make([]byte, 250)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	flush := d.BeginSync(file)
+	if flush.Latency != second/2 {
+		t.Errorf("a sync of 500 bytes takes %d ns, want half a second", flush.Latency)
+	}
+	if err := d.EndSync(flush); err != nil {
+		t.Fatal(err)
+	}
+	if took := d.BeginSync(file).Latency; took != 0 {
+		t.Errorf("a sync of no bytes takes %d ns", took)
+	}
+}

@@ -23,6 +23,9 @@ type Met struct{ Doubled, Damaged int64 }
 // Met returns the number of packets that faults have duplicated or corrupted so far.
 func (d *Datagrams) Met() Met { return d.met }
 
+// InTransit reports whether any packet is on its way.
+func (d *Datagrams) InTransit() bool { return d.network.queue.Has(d.actor) }
+
 // DatagramProfile holds the rates of packet loss, duplication and reordering without any
 // fault.
 type DatagramProfile struct {

@@ -1,6 +1,6 @@
-// Package network simulates a network of hosts with TCP-like byte streams and datagrams.
-// Traffic runs over directed links that faults can slow down, jam, cut, close or make
-// lossy.
+// Package network simulates a network of hosts with TCP-like byte streams. Brokers also
+// exchange Frames or Datagrams. Traffic runs over directed links that faults can slow
+// down, jam, cut, close or make lossy.
 //
 // The package tracks data in transit, connection setup and teardown, and arrival times. It
 // does not interpret the bytes, run processes or choose faults. It reports events to

@@ -177,7 +177,7 @@ func (l *link) resend(now int64) int64 {
 	return now + l.stream.Below(min(max(now-l.cutSince, 1), retransmitAfterCut))
 }
 
-// Lost is the time that Network.Timed gets for a datagram that never arrives.
+// Lost is the time that Network.Timed gets for a datagram or frame that never arrives.
 const Lost = -1
 
 func (l *link) reportTime(took int64) {
