@@ -35,7 +35,7 @@ type Peers struct {
 	Short      map[uint64]bool   // Nodes that are waiting for their next journal file and have little room left.
 	out        map[uint64][]byte // Encoded items for the next frame to each node.
 
-	Behind bool            // This node is behind in some group. The consensus layer keeps it current.
+	Behind bool            // This node is behind in some group, or has recently stepped aside for that reason. The consensus layer keeps it current.
 	behind map[uint64]bool // The same for each other node, according to its last frame.
 
 	SlowCommits bool // This node's proposals have been slow in some group. The consensus layer keeps it current.

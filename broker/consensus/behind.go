@@ -3,7 +3,8 @@ package consensus
 import "slices"
 
 // A node that is behind in one group has no capacity to spare, or lacks it on its link. It says so in its
-// frames, and the leaders of all groups then avoid handing over to it.
+// frames, and the leaders of all groups then avoid handing over to it. It also gives up the groups that it
+// leads; see stepaside.go.
 
 // commitSamples follows the commit index in the appends that a follower receives. Unlike a heartbeat, an
 // append carries the leader's own commit index.
@@ -27,5 +28,12 @@ func (c *Consensus) watchOwnLag() {
 			s.commits.recent = s.commits.latest
 		}
 	}
-	c.peers.Behind = slices.ContainsFunc(c.Replicas, (*Replica).IsBehind)
+	lags := c.lags()
+	if lags {
+		c.aside.extend(c.Ticks)
+	}
+	c.peers.Behind = lags || c.aside.lasts(c.Ticks)
 }
+
+// lags reports whether this node is behind in some group.
+func (c *Consensus) lags() bool { return slices.ContainsFunc(c.Replicas, (*Replica).IsBehind) }

@@ -24,6 +24,7 @@ type Consensus struct {
 	handed   int64 // Bytes of the entries just proposed to Raft that have not reached c.queue yet.
 
 	survey    survey
+	aside     aside
 	measureAt uint64 // Tick at which keepRoomForSnapshots next measures the groups.
 
 	// Absences counts the times that this node may have missed changes of the metadata, because it was

@@ -58,7 +58,7 @@ func (c *Consensus) updateLeader(now step.Time, s *Replica, fx *step.Effects) {
 		s.Leads = true
 		fx.Point(step.PointLeadGained)
 		fx.LogLead(s.ID, open)
-		s.settled, s.past, s.recent, s.offeredTo = 0, 0, 0, 0
+		s.settled, s.outpaced, s.past, s.recent, s.offeredTo = 0, 0, 0, 0, 0
 		if s.ID != 0 {
 			s.Clock.Lead(now, c.Group(s.ID).LogTime, open)
 		}
@@ -209,8 +209,8 @@ func (s *Replica) mayPromote(p replica.Peer) bool {
 }
 
 // handOver transfers leadership if necessary. If this node should not lead, it transfers at
-// once to the best successor. Otherwise it transfers to the preferred leader once that node
-// has kept up with all groups for settleTicks.
+// once to the best successor. If it lags, it may step aside. Otherwise it transfers to the
+// preferred leader once that node has kept up with all groups for settleTicks.
 func (c *Consensus) handOver(s *Replica, peers []replica.Peer, fx *step.Effects) {
 	want, leaving := c.preferred(s), c.leaving(c.Config.Node) || c.peers.IsFull(c.Config.Node) && 2*c.peers.Others(s.Log.Conf.Voters, c.peers.Full) > len(s.Log.Conf.Voters)
 	if leaving {
@@ -222,6 +222,9 @@ func (c *Consensus) handOver(s *Replica, peers []replica.Peer, fx *step.Effects)
 			fx.Point(step.PointLeadMoved)
 			s.Group.Transfer(to)
 		}
+		return
+	}
+	if c.stepAside(s, peers, fx) {
 		return
 	}
 	ready := false

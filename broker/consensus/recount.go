@@ -9,7 +9,7 @@ import (
 )
 
 // These fields are not totals. Times: Consensus.resumedAt, Replica.appendArrivedAt,
-// Replica.settled. Budgets for each step: Replica.appliedNow, Consensus.sentNow,
+// Replica.settled, Replica.outpaced. Budgets for each step: Replica.appliedNow, Consensus.sentNow,
 // Consensus.refusedNow. A reused buffer:
 // Consensus.copies. Pruned on every tick: Replica.contacts. Drained by every step: Consensus.postponed.
 

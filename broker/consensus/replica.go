@@ -60,6 +60,7 @@ type Replica struct {
 	appliedNow     int    // Entries applied in the current step.
 	offeredTo      uint64 // The node to which this leader last tried to transfer its leadership in order to leave; 0 if none.
 	settled        int    // Consecutive ticks for which the preferred leader has been ready to take over.
+	outpaced       int    // Consecutive ticks for which this leader has lagged behind a majority.
 	past           uint64 // The applied index as sampled one to two seconds ago. A follower below it is lagging.
 	recent         uint64 // The latest sample of the applied index, taken every lagTicks.
 
