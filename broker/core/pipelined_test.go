@@ -82,12 +82,14 @@ func TestStopDoesNotDenyAPipelinedPublishThatItStores(t *testing.T) {
 
 func TestBusyNodeStoresNothingBehindARefusal(t *testing.T) {
 	const capacity, size = 256 << 10, 16 << 10
+	const stepsPerPublish = int(second / linkStep * size / (3 * capacity))
 	c := overloadCluster(t, capacity)
 	r := c.nodes[c.topicLeader()]
 	producer := r.dialAs(nsq.ClientConfig{HeartbeatMS: -1})
 	steps, acked, refusal := 0, 0, ""
 	c.run(12*second, func() {
-		if steps++; refusal == "" && steps%int(second/linkStep*size/(3*capacity)) == 0 {
+		steps++
+		if refusal == "" && steps%stepsPerPublish == 0 {
 			producer.Publish("t", make([]byte, size))
 		}
 		for _, line := range producer.got() {
