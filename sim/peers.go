@@ -21,7 +21,8 @@ type peerNetwork interface {
 // connectPeers gives the brokers streams of frames if the plan asks for them, and otherwise datagrams.
 func (w *world) connectPeers() {
 	w.peerStreams = network.NewFrames(w.net, peerActor)
-	if w.peers = w.peerStreams; !w.plan.Simulation.PeerStreams {
+	w.peers = w.peerStreams
+	if !w.plan.Simulation.PeerStreams {
 		w.peers = network.NewDatagrams(w.net, peerActor, w.datagramProfile())
 	}
 }

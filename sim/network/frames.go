@@ -192,7 +192,8 @@ func (f *Frames) orphan(s *stream, bytes int) {
 	for s.queued = 0; s.state == connected && kept < len(s.queue) && s.queued+s.queue[kept].size() <= bytes; kept++ {
 		s.queued += s.queue[kept].size()
 	}
-	if s.queue = s.queue[:kept]; kept == 0 {
+	s.queue = s.queue[:kept]
+	if kept == 0 {
 		s.drop()
 		s.enter(unconnected)
 	}

@@ -101,7 +101,8 @@ func (f *Frames) endPiece(now int64, s *stream, counts bool) {
 	p := s.port
 	p.busy, s.port = false, nil
 	if counts {
-		if s.sent += s.piece; s.sent == s.queue[0].size() {
+		s.sent += s.piece
+		if s.sent == s.queue[0].size() {
 			f.launch(now, s)
 		}
 	}

@@ -123,7 +123,8 @@ func (f *Frames) passes(now int64, s *stream) bool {
 	isHeld := l.state.HeldUntil > now
 	isBlocked := l.state.Cut || isHeld || f.network.host(l.to).vanished
 	wasUnanswered := s.unanswered
-	if s.unanswered = isBlocked || s.back.state.Cut; !wasUnanswered {
+	s.unanswered = isBlocked || s.back.state.Cut
+	if !wasUnanswered {
 		s.silentSince = now
 	}
 	switch silence := now - s.silentSince; {
