@@ -6,7 +6,7 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/inputs"
+	"pestle/run/internal/services/inputs"
 	"pestle/scenarios"
 )
 

@@ -8,7 +8,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/inputs"
+	"pestle/run/internal/services/inputs"
 	"pestle/scenarios"
 )
 

@@ -9,7 +9,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/testsize"
-	"pestle/run/internal/trials"
+	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
-	"pestle/run/internal/messages"
+	"pestle/run/internal/brokers/messages"
 	"pestle/scenarios"
 )
 

@@ -7,8 +7,8 @@ import (
 	"pestle/history"
 	"pestle/history/random"
 	"pestle/internal/gap"
-	"pestle/run/internal/inputs"
-	"pestle/run/internal/trials"
+	"pestle/run/internal/services/inputs"
+	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
 	"pestle/workload"
 )

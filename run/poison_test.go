@@ -7,7 +7,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/trials"
+	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"pestle/history"
-	"pestle/run/internal/trials"
+	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
 	"pestle/workload"
 )

@@ -26,7 +26,7 @@ package run
 import (
 	"pestle/faults"
 	"pestle/history"
-	"pestle/run/internal/trials"
+	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
 	"pestle/systems/target"
 )

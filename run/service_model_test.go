@@ -10,7 +10,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/trials"
+	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
 )
 

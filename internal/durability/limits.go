@@ -44,7 +44,7 @@ var RealDisk = Implementation{
 	byChance: "rename unsynced B over A, sync the directory",
 }
 
-// Sweep is the power loss of a sweep, Unsynced of package run/internal/fileops.
+// Sweep is the power loss of a sweep, Unsynced of package run/internal/sweep/fileops.
 var Sweep = Implementation{name: "sweep", keeps: map[string]string{
 	"store B through mmap":   "A sweep does not see writes to mapped memory.",
 	"truncate":               keepsNames,

@@ -49,7 +49,7 @@ import (
 	"time"
 
 	"pestle/history/stream"
-	"pestle/run/internal/sender"
+	"pestle/run/internal/services/sender"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/systems/external"

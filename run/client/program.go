@@ -15,7 +15,7 @@ import (
 
 	"pestle/checker"
 	"pestle/internal/setup"
-	"pestle/run/internal/sender"
+	"pestle/run/internal/services/sender"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/systems/catalog"

@@ -17,7 +17,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/run"
-	"pestle/run/internal/app"
+	"pestle/run/internal/services/app"
 	"pestle/scenarios"
 	"pestle/systems"
 )

@@ -30,8 +30,8 @@ import (
 	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/run/client"
-	"pestle/run/internal/app"
-	"pestle/run/internal/realworld"
+	"pestle/run/internal/brokers/generatordriver"
+	"pestle/run/internal/services/app"
 	"pestle/run/quiet"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -147,11 +147,11 @@ type runner struct {
 	ctx       context.Context
 
 	neighboursOnce sync.Once
-	neighbours     systems.Neighbours // background clients that use their own topics; nil until they have been set up
-	endPhase       context.CancelFunc // ends the background work of the current phase or quiet window; nil before the first
-	side           *realworld.Runner  // nil if the run has no side topics
-	app            *app.App           // nil if the run has no application under test
-	storeOnce      sync.Once          // creates the store of workload.values
+	neighbours     systems.Neighbours      // background clients that use their own topics; nil until they have been set up
+	endPhase       context.CancelFunc      // ends the background work of the current phase or quiet window; nil before the first
+	side           *generatordriver.Runner // nil if the run has no side topics
+	app            *app.App                // nil if the run has no application under test
+	storeOnce      sync.Once               // creates the store of workload.values
 	values         valueWriters
 	many           manyTopics
 	replaced       []systems.Node

@@ -9,7 +9,7 @@ import (
 	"pestle/internal/gap"
 	"pestle/internal/runclock"
 	"pestle/run"
-	"pestle/run/internal/fileops"
+	"pestle/run/internal/sweep/fileops"
 )
 
 // This file holds a broker before a file operation until the faults that start there are in force.

@@ -8,7 +8,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/filepoint"
-	"pestle/run/internal/fileops"
+	"pestle/run/internal/sweep/fileops"
 )
 
 // tracing is a FileTracer whose signals wait for the test.

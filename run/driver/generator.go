@@ -4,7 +4,7 @@ import (
 	"pestle/history"
 	"pestle/internal/wait"
 	"pestle/run"
-	"pestle/run/internal/realworld"
+	"pestle/run/internal/brokers/generatordriver"
 )
 
 // sideRef is the number under which the side topics hold back history lines, as a fault
@@ -13,11 +13,11 @@ const sideRef = -1
 
 // prepareSideTopics sets up the run's side topics, if it has any. They run on the main loop.
 func (l *runner) prepareSideTopics() {
-	transport, ok := l.system.(realworld.Transport)
+	transport, ok := l.system.(generatordriver.Transport)
 	if !ok || len(l.SideTopics) == 0 {
 		return
 	}
-	l.side = realworld.New(l.ctx, realworld.Options{
+	l.side = generatordriver.New(l.ctx, generatordriver.Options{
 		Plan: l.Plan, Kinds: l.SideTopics, Nodes: l.nodes, Transport: transport, Post: l.post,
 		Note: func(e history.Event) { l.check(l.history.note(e)) },
 		Hold: func(from int64) { l.history.settle(sideRef, from) },

@@ -9,7 +9,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/rundir"
-	"pestle/run/internal/app"
+	"pestle/run/internal/services/app"
 	"pestle/run/quiet"
 	"pestle/scenarios"
 	"pestle/systems"

@@ -8,7 +8,7 @@ import (
 	"pestle/history/stream"
 	"pestle/internal/wait"
 	"pestle/run"
-	"pestle/run/internal/topics"
+	"pestle/run/internal/brokers/topics"
 	"pestle/systems"
 )
 

@@ -9,7 +9,7 @@ import (
 	"pestle/faults"
 	"pestle/internal/curl"
 	"pestle/run/client"
-	"pestle/run/internal/app"
+	"pestle/run/internal/services/app"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/systems/catalog"

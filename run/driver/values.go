@@ -7,7 +7,7 @@ import (
 
 	"pestle/history"
 	"pestle/internal/wait"
-	"pestle/run/internal/values"
+	"pestle/run/internal/brokers/values"
 	"pestle/systems"
 )
 

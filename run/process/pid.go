@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"pestle/run/driver"
-	"pestle/run/internal/fileops"
+	"pestle/run/internal/sweep/fileops"
 )
 
 var (

@@ -12,7 +12,7 @@ import (
 	"pestle/faults"
 	"pestle/internal/rundir"
 	"pestle/run/driver"
-	"pestle/run/internal/fileops"
+	"pestle/run/internal/sweep/fileops"
 )
 
 // startTraced starts a script under the tracer, with at most 200 open files.

@@ -1,7 +1,7 @@
 package process
 
 import (
-	"pestle/run/internal/fileops"
+	"pestle/run/internal/sweep/fileops"
 	"pestle/systems"
 )
 

@@ -12,7 +12,7 @@ import (
 	"pestle/history"
 	"pestle/internal/filepoint"
 	"pestle/internal/wait"
-	"pestle/run/internal/fileops"
+	"pestle/run/internal/sweep/fileops"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"pestle/internal/filepoint"
 	"pestle/internal/gap"
 	"pestle/internal/ondisk"
-	"pestle/run/internal/fileops"
+	"pestle/run/internal/sweep/fileops"
 )
 
 // reach finds out whether the broker keeps messages where a trial can take back their writes. A broker

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"pestle/internal/filepoint"
-	"pestle/run/internal/fileops"
+	"pestle/run/internal/sweep/fileops"
 )
 
 func TestALossNeedsMessagesInAFileWithTracedWrites(t *testing.T) {

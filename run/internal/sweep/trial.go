@@ -26,7 +26,7 @@ import (
 	"pestle/internal/rundir"
 	"pestle/internal/setup"
 	"pestle/run/driver"
-	"pestle/run/internal/fileops"
+	"pestle/run/internal/sweep/fileops"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/systems/catalog"
