@@ -12,14 +12,14 @@ import (
 
 // This file cuts the plan of a run with real processes down to what bears on one violation.
 
-// OnlyEpisode returns a plan with one episode of p, counted from 1, and no other fault. Its chaos phase
-// ends soon after that episode. If the verdict of p's run has violations, the plan requires only their
-// properties, because so short a run cannot check the others.
+// OnlyEpisode returns a plan with one episode of p, counted from 1, and no other fault. The episode keeps its
+// number, and the chaos phase ends soon after it. If the verdict of p's run has violations, the plan
+// requires only their properties, because so short a run cannot check the others.
 func OnlyEpisode(p scenarios.Plan, number int, recorded checker.Verdict) scenarios.Plan {
 	if symptoms := Symptoms(recorded); len(symptoms) > 0 {
 		p = requiring(p, symptoms...)
 	}
-	return withoutIdleTime(keepFaults(p, Trial{}, func(f faults.Fault) bool { return f.Episode == number }))
+	return withFaultsTogether(keepFaults(p, Trial{}, func(f faults.Fault) bool { return f.Episode == number }))
 }
 
 // requiring returns a plan that requires only the properties of some symptoms. It reads the replicas
@@ -48,10 +48,15 @@ func waitsForEvent(f faults.Fault) bool {
 	return f.Episode == 0 && f.Anchor.After != nil && f.Anchor.After.Fault == 0
 }
 
-// withoutIdleTime moves the faults together, and ends the chaos phase after them. A plan that checks
-// progress gets one quiet window at the end. The episodes that have no fault left are removed.
+// withoutIdleTime removes the episodes that have no fault left, and moves the faults together.
 func withoutIdleTime(p scenarios.Plan) scenarios.Plan {
-	p = withoutEmptyEpisodes(clonePlan(p))
+	return withFaultsTogether(withoutEmptyEpisodes(clonePlan(p)))
+}
+
+// withFaultsTogether moves the faults together, and ends the chaos phase after them. A plan that checks
+// progress gets one quiet window at the end.
+func withFaultsTogether(p scenarios.Plan) scenarios.Plan {
+	p = clonePlan(p)
 	if slices.ContainsFunc(p.Faults, waitsForEvent) { // such a fault does not move
 		return p
 	}

@@ -84,11 +84,13 @@ and ends soon after it. It requires only the properties that the run violated.
 
 In a run with workload.topics, --only keeps the side topic that you name, and all
 the faults.`,
-		Example: `  pestle replay runs/first-light-7
-  pestle replay runs/first-light-7 --until 12.5s --log debug
-  pestle replay runs/first-light-7 --message producer-1-42
-  pestle replay runs/first-light-7 --times 10
-  pestle replay runs/first-light-7 --world docker
+		Example: `  pestle run first-light --out runs/first
+  pestle replay runs/first
+  pestle replay runs/first --message producer-1-42
+  pestle replay runs/first --until 0.5s --log debug   # a partial run: exit 3
+  pestle replay runs/first --world docker --times 10   # needs Docker
+
+  # These need a run with episodes, with side topics, and in the vm world:
   pestle replay runs/hazards-3 --only episode-12
   pestle replay runs/nats-3 --only side-07
   pestle replay runs/nats-3 --at 12.5s --exec 'kill -QUIT $BROKER_1_PID; sleep 1; cat logs/broker-1.log'`,
@@ -228,11 +230,13 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		if result.Outcome == reports.Failed && result.Run.Shrunk && f.message != "" && !moved {
 			options.Next = page.ReplayCommand(run) + " --log debug" // otherwise the summary would suggest the replay command that the user just ran
 		}
-		notes, mismatch := compareTraces(recorded, result.Run)
-		if recorded.VM != nil {
-			notes, mismatch = compareEmulated(summaryOut(cmd, f.json), run, recorded, result, f.current)
+		var mismatch error
+		switch {
+		case recorded.VM != nil:
+			options.Notes, mismatch = compareEmulated(summaryOut(cmd, f.json), run, recorded, result, f.current)
+		case f.only == "": // a part of the plan has another trace
+			options.Notes, mismatch = compareTraces(recorded, result.Run)
 		}
-		options.Notes = notes
 		if err := printResult(cmd, result, f.json, options); err != nil {
 			return err
 		}
@@ -337,8 +341,8 @@ func eventPrinter(out io.Writer, f replayFlags) func(sim.Moment) {
 }
 
 // compareTraces compares the trace hash of a replay with that of the recorded simulated
-// run. A mismatch is an error if the same build recorded the run. For a different build it
-// only returns notes for the user.
+// run. A mismatch is an error if the same build recorded the run. Otherwise it returns
+// notes for the user.
 func compareTraces(recorded reports.VerdictFile, replayed reports.Run) (notes []string, err error) {
 	if recorded.TraceHash == "" {
 		return nil, nil
@@ -346,8 +350,11 @@ func compareTraces(recorded reports.VerdictFile, replayed reports.Run) (notes []
 	complete := !recorded.Partial && !replayed.Partial
 	was, now := recorded.Environment, replayed.Environment
 	if was.Build != "" && was.Build == now.Build {
-		if !complete || recorded.TraceHash == replayed.TraceHash {
+		if !complete {
 			return nil, nil
+		}
+		if recorded.TraceHash == replayed.TraceHash {
+			return []string{"The replay repeated every event of the recorded run (trace hash " + replayed.TraceHash + ")."}, nil
 		}
 		why := "the simulation is not deterministic"
 		if recorded.PlanHash != replayed.PlanHash {

@@ -12,7 +12,10 @@ import (
 
 func episodesOf(p scenarios.Plan) *node {
 	var items []*node
-	for _, e := range p.Episodes {
+	for i, e := range p.Episodes {
+		if !slices.ContainsFunc(p.Faults, func(f faults.Fault) bool { return f.Episode == i+1 }) {
+			continue // pestle replay --only has removed its faults
+		}
 		d := e.Details
 		var broker *node
 		if d.Broker > 0 {
