@@ -138,7 +138,7 @@ func (s *summary) episodes() string {
 			slowest = max(slowest, e.Recovery)
 		}
 	}
-	text := fmt.Sprintf("%d of %d ran as planned", tested, len(s.run.Episodes))
+	text := fmt.Sprintf("%d of %d combinations of faults ran as planned", tested, len(s.run.Episodes))
 	if slowest > 0 {
 		text += "; the slowest recovery took " + format.Span(slowest)
 	}
@@ -176,10 +176,8 @@ func (e Episode) describeMiss() string {
 		return "did not run"
 	case e.Ended == faults.Never:
 		return "did not finish"
-	case !e.Struck:
-		return "had a blow without effect"
-	case e.lacksImpairment():
-		return "had an impairment without effect"
+	case !e.Struck, e.lacksImpairment():
+		return "had a fault without effect"
 	case e.Queue == faults.Empty:
 		return "met a queue that was not empty"
 	case e.Queue == faults.Publishing:

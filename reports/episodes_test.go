@@ -60,7 +60,7 @@ func TestTheSummaryNamesTheEpisodesThatMissedTheirPlan(t *testing.T) {
 	for i := 6; i < len(list); i++ {
 		list[i] = Episode{Number: i + 1, Began: faults.Never}
 	}
-	const want = "episodes 3 of 9 ran as planned; episodes 2 and 5 met no held messages; episode 3 had a blow without effect; episodes 7 to 9 did not run"
+	const want = "episodes 3 of 9 combinations of faults ran as planned; episodes 2 and 5 met no held messages; episode 3 had a fault without effect; episodes 7 to 9 did not run"
 	if got := strings.Join(strings.Fields(s.episodes()), " "); got != want {
 		t.Errorf("the summary says %q, want %q", got, want)
 	}

@@ -87,8 +87,8 @@ func TestSeveralSuspectsAreNamedAsSeveral(t *testing.T) {
 
 func TestAHazardIsShownAsFailedOnlyIfEverySuspectHasIt(t *testing.T) {
 	for passed, want := range map[bool]string{
-		true:  "hazards node-crash, power-loss (failed), graceful-stop",
-		false: "hazards node-crash (suspected), power-loss (suspected), graceful-stop",
+		true:  "tested node-crash, power-loss (failed), graceful-stop",
+		false: "tested node-crash (suspected), power-loss (suspected), graceful-stop",
 	} {
 		_, run, verdict := losesInEpisodes(passed)
 		if text := summaryWords(t, run, verdict); !strings.Contains(text, want) {
@@ -107,7 +107,7 @@ func TestALaterEpisodeWithTheSameHarmIsNamedAndItsHazardFails(t *testing.T) {
 	text := summaryWords(t, run, verdict)
 	for _, want := range []string{
 		"suspect episode 1: a kill, with waiting messages. Other violations point to episode 2 (power-loss)",
-		"hazards node-crash (failed), power-loss (failed), graceful-stop ",
+		"tested node-crash (failed), power-loss (failed), graceful-stop ",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the summary lacks %q:\n%s", want, text)
@@ -158,7 +158,7 @@ func TestHazardsAreUndecidedIfAFailureKeptTheRunFromCheckingForLoss(t *testing.T
 	run, verdict := c.fails(checker.ComesBack, checker.Violation{T: 4 * second, Code: "broker-exited", Detail: "broker-1 exited"})
 	verdict.Hazards = []checker.Hazard{{Name: checker.HazardNodeCrash}, {Name: checker.HazardPowerLoss}}
 	verdict.Properties = append(verdict.Properties, checker.Property{Slug: checker.NoDataLoss, Status: checker.Inconclusive})
-	if text := summaryWords(t, run, verdict); !strings.Contains(text, "hazards power-loss (failed); the others are undecided") {
+	if text := summaryWords(t, run, verdict); !strings.Contains(text, "tested power-loss (failed); the other hazards are undecided") {
 		t.Errorf("the summary is:\n%s", text)
 	}
 }

@@ -161,9 +161,9 @@ func (s *summary) hazards() string {
 		if len(results.Others()) == len(list) {
 			return labelled("hazards", "undecided, because "+why)
 		}
-		return labelled("hazards", results.Tested()+"; the others are undecided, because "+why)
+		return labelled("tested", results.Tested()+"; the other hazards are undecided, because "+why)
 	}
-	text := labelled("hazards", results.Tested())
+	text := labelled("tested", results.Tested())
 	if untested := results.Others().Untested(); untested != "" {
 		text += labelled("not tested", untested)
 	}

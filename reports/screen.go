@@ -22,7 +22,7 @@ const (
 	cutNothing         cut = iota
 	cutOmissionReasons     // only name what the plan omits
 	cutBrokerView          // drop the brokers' own view, apart from its warnings
-	cutCoverage            // shorten excuses, missed faults, claims and untested classes
+	cutCoverage            // shorten missed faults, claims and untested classes
 	cutLogs                // reduce the logs to what the timeline lacks
 	cutOtherViolations     // show only the main violation
 	cutTimeline            // show at most shortTimeline steps
@@ -46,7 +46,6 @@ func (s *summary) has(c cut) bool { return s.cut >= c }
 func (s *summary) fitScreen(text string) string {
 	for strings.Count(text, "\n") > screenLines && s.cut < cutAll {
 		s.cut++
-		s.shortExcuses = s.shortExcuses || s.has(cutCoverage)
 		s.shortMissed = s.shortMissed || s.has(cutCoverage)
 		s.shortLogs = s.shortLogs || s.has(cutLogs)
 		s.dense = s.dense || s.has(cutBlankLines)
@@ -69,7 +68,8 @@ func (s *summary) firstOf(list []string, noun string) []string {
 // splitProperties returns the properties that get a row each, and those that are only named.
 func (s *summary) splitProperties(shown []checker.Property) (rows, named []checker.Property) {
 	hasOtherTable := s.run.Application != nil && len(s.verdict.Classes) > 0
-	onlyViolated := s.has(cutProperties) || hasOtherTable && s.has(cutCoverage)
+	isReproduction := s.run.Shrunk && s.run.Outcome(s.verdict) == Failed && !s.Verbose // it is too short to check the rest
+	onlyViolated := isReproduction || s.has(cutProperties) || hasOtherTable && s.has(cutCoverage)
 	for i, p := range shown {
 		trailing := i >= len(shown)-s.grouped
 		if trailing || onlyViolated && p.Status != checker.Fail {

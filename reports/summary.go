@@ -11,6 +11,7 @@ import (
 	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/reports/page"
+	"pestle/scenarios"
 )
 
 // SummaryViolations is how many violations of a property the verbose summary prints. The
@@ -26,7 +27,7 @@ type SummaryOptions struct {
 	// Color enables ANSI colours. Colour is never the only source of information.
 	Color bool
 	// Verbose adds the properties that are not required or do not apply, every counter,
-	// the failover times and more violations.
+	// the excuses, the hashes, the failover times and more violations.
 	Verbose bool
 	// MaxLines is the number of lines that the summary of a passing run should fit in. Any
 	// other summary is then cut to one screen. It is ignored if it is 0 or if Verbose is set.
@@ -71,12 +72,11 @@ type summary struct {
 	run     Run
 	verdict checker.Verdict
 
-	dense        bool // omit blank lines and the count of the properties that are not shown
-	shortExcuses bool // replace the lines about excuses and bounds with one total
-	shortMissed  bool // list the faults that did not take effect by reason code only
-	shortLogs    bool // reduce the brokers' logs to one line
-	grouped      int  // number of trailing properties that are printed as one list instead of one row each
-	cut          cut  // the last detail that is left out to fit a screen
+	dense       bool // omit blank lines and the count of the properties that are not shown
+	shortMissed bool // list the faults that did not take effect by reason code only
+	shortLogs   bool // reduce the brokers' logs to one line
+	grouped     int  // number of trailing properties that are printed as one list instead of one row each
+	cut         cut  // the last detail that is left out to fit a screen
 }
 
 // shorten selects the next shorter layout. It returns false if there is none.
@@ -84,8 +84,6 @@ func (s *summary) shorten() bool {
 	switch {
 	case !s.dense:
 		s.dense = true
-	case !s.shortExcuses:
-		s.shortExcuses = true
 	case !s.shortLogs && (s.run.BrokerLogs == nil || describeLogCounts(s.run.BrokerLogs, true) == ""):
 		s.shortLogs = true // only crashes and serious entries matter more than the table of properties
 	case !s.shortMissed:
@@ -171,21 +169,7 @@ func (s *summary) header() string {
 	}
 	fmt.Fprintf(&b, "%s  %s\n", s.paint(outcome, word), Wrap(format.Printable(sentence), len(word)+2))
 	b.WriteString(s.otherFindings())
-	identity := run.ID + ", a history without a plan"
-	if run.PlanHash != "" {
-		identity = fmt.Sprintf("%s, seed %d, world %s, plan %s, ", run.Scenario, run.Seed, run.World, shortHash(run.PlanHash))
-		if release := run.release(); release != "" {
-			identity += release + ", "
-		}
-		if run.TraceHash != "" && !s.Verbose {
-			identity += "trace " + run.TraceHash + ", "
-		}
-		if run.VM != nil {
-			identity += fmt.Sprintf("history %.16s, ", run.VM.HistoryHash)
-		}
-		identity += run.duration()
-	}
-	b.WriteString(paragraph(identity))
+	b.WriteString(paragraph(s.identity()))
 	if run.Client != nil && run.Outcome(s.verdict) != Failed { // the reason for a failure names it
 		b.WriteString(paragraph("client " + run.Client.describe()))
 	}
@@ -201,6 +185,36 @@ func (s *summary) header() string {
 		b.WriteString(paragraph("Coverage gaps in this run: " + caveat + "."))
 	}
 	return b.String()
+}
+
+// identity returns the line that says what ran, where and for how long. A verbose summary adds the hashes.
+func (s *summary) identity() string {
+	run := s.run
+	if run.PlanHash == "" {
+		return run.ID + ", a history without a plan"
+	}
+	parts := []string{run.Scenario, fmt.Sprint("seed ", run.Seed), describeWorld(run.World)}
+	if s.Verbose {
+		parts = append(parts, "plan "+shortHash(run.PlanHash))
+	}
+	if release := run.release(); release != "" {
+		parts = append(parts, release)
+	}
+	if run.VM != nil && s.Verbose {
+		parts = append(parts, "history "+shortHash(run.VM.HistoryHash))
+	}
+	return strings.Join(append(parts, run.duration()), ", ")
+}
+
+// describeWorld returns a phrase for the place of a run.
+func describeWorld(world string) string {
+	phrases := map[string]string{
+		scenarios.WorldSim:     "in the simulator",
+		scenarios.WorldProcess: "with real processes",
+		scenarios.WorldDocker:  "in Docker",
+		scenarios.WorldVM:      "in an emulated machine",
+	}
+	return cmp.Or(phrases[world], "world "+world)
 }
 
 // shownProperties returns the properties that the summary lists. A violated property is
@@ -241,9 +255,6 @@ func (s *summary) properties() string {
 	}
 	b.WriteString(nameProperties(passed, grouped, checker.Pass))
 	b.WriteString(nameProperties("inconclusive", grouped, checker.Inconclusive))
-	if s.shortExcuses {
-		b.WriteString(totalObligations(shown))
-	}
 	if s.cut != cutNothing {
 		b.WriteString("  (shortened to fit a screen; --verbose and the report have the rest)\n")
 	} else if hidden := len(s.verdict.Properties) - len(shown); hidden > 0 && !s.dense {
@@ -256,20 +267,20 @@ func (s *summary) properties() string {
 	for _, c := range s.verdict.Claims {
 		if c.Required && !c.Reached {
 			if !s.has(cutCoverage) { // the cause of an inconclusive run names the claim too
-				fmt.Fprintf(&b, "  claim not reached: %s\n", format.Printable(c.Name))
+				fmt.Fprintf(&b, "  a required situation did not occur: %s\n", format.Printable(c.Name))
 			}
 		} else if slices.Contains(checker.HousekeepingClaims(), c.Name) {
 			housekeeping = append(housekeeping, c.Name+" "+format.Counted(c.Count, "time"))
 		}
 	}
-	if len(housekeeping) > 0 && s.verdict.Status != checker.Fail && s.run.Application == nil {
+	if len(housekeeping) > 0 && s.Verbose && s.verdict.Status != checker.Fail && s.run.Application == nil {
 		fmt.Fprintf(&b, "  seen among the faults: %s\n", strings.Join(housekeeping, ", "))
 	}
 	return b.String()
 }
 
 // describeProperty returns the text printed after a property's status. Unless the summary
-// is verbose, it shows only non-zero counters, as many as fit in the given width.
+// is verbose, it leaves out zeros and details, and shows as many counters as fit in the given width.
 func (s *summary) describeProperty(p checker.Property, width int) string {
 	const separator = " · "
 	if p.Status == checker.NotApplicable || p.Reason != "" && !s.Verbose {
@@ -280,7 +291,7 @@ func (s *summary) describeProperty(p checker.Property, width int) string {
 		parts = append(parts, format.Counted(p.Total, "violation"))
 	}
 	for _, c := range p.Counts() {
-		if c.Value == 0 && !s.Verbose {
+		if !s.Verbose && (c.Value == 0 || isDetail(c.Counter)) {
 			continue
 		}
 		value, label := describeCount(c)
@@ -296,6 +307,16 @@ func (s *summary) describeProperty(p checker.Property, width int) string {
 	}
 	return p.Reason + counts
 }
+
+// detailCounters lists the codes of the counters that show how hard a property was tested. Their labels
+// mean little to someone who does not know the checker.
+var detailCounters = []string{
+	"smallest-messages", "largest-messages", "faults-between-ordered-messages", "quiet-windows", "windows-with-backlog",
+	"deliveries-at-risk", "retries-deduplicated", "durable-finishes-before-failover", "messages-passed-over",
+	"deliveries-exempt", "retries-exempt", "max-table-entries", "deliveries-at-limit", "deliveries-after-rdy-change",
+}
+
+func isDetail(c checker.Counter) bool { return slices.Contains(detailCounters, c.Code) }
 
 // violations returns the first violations of each property.
 func (s *summary) violations() string {

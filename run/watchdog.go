@@ -123,16 +123,23 @@ func (m *Machine) awaited() string {
 	if !m.operatorIdle() {
 		list = append(list, "an admin operation on "+m.plan.Workload.Topic+" to finish")
 	}
+	var exiting, starting []string
 	for _, p := range m.processes {
 		switch {
 		case p.running && p.asked:
-			list = append(list, p.Name+" to exit")
+			exiting = append(exiting, p.Name)
 		case p.incarnations == 0 || p.retired || m.terminatingFault(p) != nil:
 		case !p.ready:
-			list = append(list, p.Name+" to become ready")
+			starting = append(starting, p.Name)
 		case p.replaces != "":
 			list = append(list, p.Name+" to replace "+p.replaces)
 		}
+	}
+	if len(exiting) > 0 {
+		list = append(list, joinNames(exiting)+" to exit")
+	}
+	if len(starting) > 0 {
+		list = append(list, joinNames(starting)+" to become ready")
 	}
 	if m.now < m.waits.backoffUntil {
 		list = append(list, "TCP to retransmit after a long outage")
@@ -147,4 +154,13 @@ func (m *Machine) awaited() string {
 		return "the next fault to find its target"
 	}
 	return strings.Join(list, ", and ")
+}
+
+// joinNames returns a phrase such as "broker-1, broker-2 and broker-3" for at least one name.
+func joinNames(names []string) string {
+	last := len(names) - 1
+	if last == 0 {
+		return names[0]
+	}
+	return strings.Join(names[:last], ", ") + " and " + names[last]
 }

@@ -83,3 +83,13 @@ func TestARunEndsWhenNoMajorityIsLeft(t *testing.T) {
 		}
 	}
 }
+
+func TestProcessesThatAreAwaitedAlikeShareOnePhrase(t *testing.T) {
+	m := booted(t, planOf())
+	for _, p := range m.processes {
+		p.ready = p.Role != faults.Broker
+	}
+	if got, want := m.awaited(), "broker-1, broker-2 and broker-3 to become ready"; got != want {
+		t.Errorf("the run waits for %q, want %q", got, want)
+	}
+}

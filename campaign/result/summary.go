@@ -24,7 +24,7 @@ func Summary(w io.Writer, dir string, c Campaign, color bool) error {
 	return printSummary(w, dir, c, color, false)
 }
 
-// VerboseSummary is like Summary, but also prints every property and the coverage gaps.
+// VerboseSummary is like Summary, but also prints every property and the coverage.
 func VerboseSummary(w io.Writer, dir string, c Campaign, color bool) error {
 	return printSummary(w, dir, c, color, true)
 }
@@ -41,7 +41,9 @@ func printSummary(w io.Writer, dir string, c Campaign, color, verbose bool) erro
 	reasons(&b, "harness errors", c.HarnessErrors)
 	reasons(&b, "inconclusive runs", c.Inconclusive)
 	b.WriteByte('\n')
-	coverage(&b, c, verbose)
+	if verbose {
+		coverage(&b, c)
+	}
 	if verbose || c.Determinism.Diverged > 0 {
 		determinism(&b, c.Determinism)
 	}
@@ -271,21 +273,13 @@ func reasons(b *strings.Builder, title string, list []Reason) {
 	}
 }
 
-// coverage prints how much of the broker's code the runs reached and, if verbose is set,
-// what they did not exercise.
-func coverage(b *strings.Builder, c Campaign, verbose bool) {
+// coverage prints how much of the broker's code the runs reached, and what they did not exercise.
+func coverage(b *strings.Builder, c Campaign) {
 	if n := len(c.Cover.Points); n > 0 {
-		fmt.Fprintf(b, "coverage   %d of %d instrumented points in the broker's code were reached", c.Cover.Reached, n)
+		fmt.Fprintf(b, "coverage   %d of %d instrumented points in the broker's code were reached\n", c.Cover.Reached, n)
 		if all := len(c.Cover.Guards); all > 0 {
-			fmt.Fprintf(b, "\n           %d of %d guards and lowered thresholds decided something", all-len(c.NotExercised.Guards), all)
+			fmt.Fprintf(b, "           %d of %d guards and lowered thresholds decided something\n", all-len(c.NotExercised.Guards), all)
 		}
-		if !verbose && len(c.NotExercised.Points)+len(c.NotExercised.Guards) > 0 {
-			b.WriteString("; --verbose shows the gaps")
-		}
-		b.WriteByte('\n')
-	}
-	if !verbose {
-		return
 	}
 	names(b, "points never reached", c.NotExercised.Points)
 	names(b, "guards and lowered thresholds that never decided anything", c.NotExercised.Guards)

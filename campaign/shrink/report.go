@@ -154,9 +154,6 @@ func (s Shrunk) Tell(out io.Writer, dir string) error {
 	if s.Broken > 0 {
 		fmt.Fprintf(&b, "%s ended in a harness error; the first was: %s\n", format.Counted(int64(s.Broken), "run"), s.BrokenFirst)
 	}
-	if s.TraceHash != "" {
-		fmt.Fprintf(&b, "scheduler seed (--noise) %d, trace hash %s\n", s.Noise, s.TraceHash)
-	}
 	fmt.Fprintf(&b, "report     %s\nreproduce  %s\n", format.Path(filepath.Join(dir, reports.ReportName)), s.Report.Command)
 	switch {
 	case s.Report.Scenario != "":

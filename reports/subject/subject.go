@@ -104,7 +104,7 @@ func (s Subject) String() string {
 		text += ", subject " + s.Label
 	}
 	if digest := s.Digest(); digest != "" {
-		text += ", programs " + digest
+		text += ", with programs whose hash is " + digest
 	}
 	return text
 }
