@@ -11,6 +11,9 @@ import (
 	"pestle/campaign"
 )
 
+// needsTemplate is the first line of the examples of pestle antithesis and its subcommands.
+const needsTemplate = "  # Needs the containers of the test template:\n"
+
 func antithesisCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "antithesis",
@@ -29,20 +32,20 @@ Environment variables and their defaults:
 
 Exit codes: 0 done, or no broker was reachable; 1 violation; 2 the workload itself
 failed; 64 usage error.`,
-		Example: `  pestle antithesis setup &
+		Example: needsTemplate + `  pestle antithesis setup &
   pestle antithesis first_topic
   pestle antithesis parallel_driver_produce & pestle antithesis parallel_driver_consume; wait
   pestle antithesis finally_verdict`,
 	}
 	setup := &cobra.Command{
 		Use: "setup", Short: "Wait for the brokers, then signal that setup is complete", Args: cobra.NoArgs,
-		Example: "  pestle antithesis setup &   # keeps running until it is stopped",
+		Example: needsTemplate + "  pestle antithesis setup &   # keeps running until it is stopped",
 		RunE:    withAntithesisSettings(antithesis.Setup),
 	}
 	cmd.AddCommand(setup)
 	for _, c := range antithesis.Commands() {
 		cmd.AddCommand(&cobra.Command{
-			Use: c.Name, Short: c.Short, Example: "  pestle antithesis " + c.Name,
+			Use: c.Name, Short: c.Short, Example: needsTemplate + "  pestle antithesis " + c.Name,
 			Args: cobra.NoArgs, RunE: withAntithesisSettings(c.Run),
 		})
 	}

@@ -19,7 +19,7 @@ func benchCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "bench",
 		Short:   "Benchmark the simulator and the broker",
-		Example: "  pestle bench broker\n  pestle bench sim\n  pestle bench publish --nodes 1",
+		Example: "  # These need an idle machine:\n  pestle bench broker\n  pestle bench sim\n  pestle bench publish --nodes 1",
 		Args:    cobra.NoArgs,
 	}
 	cmd.AddCommand(benchSimCommand(), benchPublishCommand(), benchBrokerCommand())
@@ -99,7 +99,8 @@ func benchSimCommand() *cobra.Command {
 runs and checks one seed after another. A seed simulates one minute of 50
 messages/s from two producers to two consumers, with kills and power losses.
 The benchmark stops with an error if a seed fails.`,
-		Example: `  pestle bench sim
+		Example: `  # These need an idle machine:
+  pestle bench sim
   pestle bench sim --workers 1 --rounds 9`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

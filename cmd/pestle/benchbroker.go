@@ -46,7 +46,8 @@ bench-…, publishes at most 1 GiB to it, and deletes it. Clients connect to the
 topic's leader or, if there are several partitions, to all nodes.
 
 For the latency at a fixed rate, see pestle bench publish.`,
-		Example: `  pestle bench broker
+		Example: `  # These need an idle machine, and --http needs a running broker:
+  pestle bench broker
   pestle bench broker --nodes 1 --size 16384 --workload 64-waiting,pipelined
   pestle bench broker --tls --partitions 4 --json
   pestle bench broker --http 127.0.0.1:4151 --producers 32 --consumers 8`,

@@ -33,7 +33,8 @@ brokers. If that row has a slow tail too, the machine causes it.
 
 With --tcp and --http it measures an existing cluster instead. It publishes to
 the topic "bench" and does not delete that topic afterwards.`,
-		Example: `  pestle bench publish
+		Example: `  # These need an idle machine, and --tcp needs running brokers:
+  pestle bench publish
   pestle bench publish --nodes 1 --rate 2000 --rounds 9
   pestle bench publish --tcp 127.0.0.1:4150,127.0.0.1:4250 --http 127.0.0.1:4151,127.0.0.1:4251`,
 		Args: cobra.NoArgs,

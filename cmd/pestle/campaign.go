@@ -101,10 +101,15 @@ docs/guides/sharding.md.
 Exit codes, in order of precedence: 1 a run failed, 2 a harness error, such as a
 system that is not installed, 3 a run was inconclusive or the campaign was
 interrupted, 0 all runs passed. A usage error exits with 64.`,
-		Example: `  pestle campaign scenarios/swarm.yaml --seeds 2000 --out campaigns/tonight
+		Example: `  pestle campaign first-light --seeds 2 --out campaigns/first
+  pestle campaign hazards --world docker --seeds 4 --out nightly   # needs Docker
+
+  # These need minutes or hours:
   pestle campaign swarm first-light --seeds 500 --from 10001 --budget 30m
   pestle campaign swarm --seeds 500 --set target.durability=memory --until-finding
-  pestle campaign targets/redis-files
+  pestle campaign targets/redis-files   # after pestle systems install redis
+
+  # The jobs that this writes need Kubernetes, the image and the volume claim:
   pestle campaign swarm --seeds 4000 --kubernetes 4 --image pestle:dev --claim campaigns > jobs.yaml`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return runCampaign(cmd, args, f) },

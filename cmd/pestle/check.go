@@ -33,9 +33,10 @@ but a history file cannot.
 
 Exit codes: 0 pass, 1 violation, 3 inconclusive, 2 the run directory is damaged or
 the run had a harness error, 64 the history file is missing or malformed.`,
-		Example: `  pestle check runs/first-light-7
-  pestle check runs/first-light-7 --json | tail -n 1
-  pestle check my-history.ndjson`,
+		Example: `  pestle run first-light --out runs/first
+  pestle check runs/first
+  pestle check runs/first --json | tail -n 1
+  pestle check my-history.ndjson   # needs a history that your program wrote`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return checkPath(cmd, args[0], f) },
 	}

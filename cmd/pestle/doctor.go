@@ -33,7 +33,8 @@ that sleep 10,000 times each, and checks that both woke at the same instants.
 
 Exit codes: 0 scenarios can be run in that world, whether or not some
 faults are unsupported; 3 they cannot; 64 usage error.`,
-		Example: `  pestle doctor
+		Example: `  # These need Docker, or QEMU for --world vm:
+  pestle doctor
   pestle doctor --world vm
   pestle doctor --json | jq '.kinds[] | select(.ok | not)'`,
 		Args: cobra.NoArgs,

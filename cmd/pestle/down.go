@@ -26,7 +26,8 @@ The next "pestle run --world docker" does the same cleanup automatically.
 
 Exit codes: 0 done; 2 an object could not be removed, or Docker is unreachable;
 64 usage error.`,
-		Example: `  pestle down
+		Example: `  # These need Docker:
+  pestle down
   pestle down first-light-1-20261130-042102-315-9f13c2   # even if it is still active
   pestle down --all`,
 		RunE: func(cmd *cobra.Command, args []string) error {

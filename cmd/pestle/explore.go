@@ -57,10 +57,12 @@ See docs/internals/exhaustive-search.md.
 Exit codes: 0 the search is complete and found nothing, 1 violation, 2 harness
 error, 3 --budget or an interrupt ended the search early, 64 usage error.`,
 		Example: `  pestle explore --list
+  pestle explore --replay publish/2-drop-2 --verbose
+
+  # These need minutes:
   pestle explore                                  # every scene, with one deviation
   pestle explore publish --bound 2 --shard 1/4
-  pestle explore election --bound 2 --kinds drop,crash --budget 1m
-  pestle explore --replay publish/2-drop-2 --verbose`,
+  pestle explore election --bound 2 --kinds drop,crash --budget 1m`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, scenes []string) error {
 			switch replays := cmd.Flags().Changed("replay"); {

@@ -51,7 +51,8 @@ policy keys, and docs/guides/ci.md has pipelines for GitHub Actions and GitLab.
 
 Exit codes: 0 green, 1 red, 2 a harness error, 3 not enough evidence,
 64 usage error.`,
-		Example: `  pestle campaign swarm --seeds 500 --out campaigns/swarm
+		Example: `  pestle campaign first-light --seeds 2 --out campaigns/first
+  echo 'targets: [{kind: pestle, seeds: 2, properties: [no-data-loss]}]' > gate.yaml
   pestle gate --policy gate.yaml campaigns/* --out gate`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

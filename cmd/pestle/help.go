@@ -18,7 +18,7 @@ type commandGroup struct {
 
 // commandGroups lists every visible top-level command, the most used first.
 var commandGroups = []commandGroup{
-	{"test", "Test a service or a message queue:", []string{"run", "init", "scenarios", "plan", "check", "report", "replay", "shrink", "pack", "systems", "doctor", "down"}},
+	{"test", "Test a broker or a service:", []string{"run", "init", "scenarios", "plan", "check", "report", "replay", "shrink", "pack", "systems", "doctor", "down"}},
 	{"campaigns", "Run campaigns and gate releases:", []string{"campaign", "gate", "merge", "history", "serve"}},
 	{"broker", "Operate Pestle's broker:", command.Names()},
 	{"maintainers", "For maintainers:", []string{"bench", "explore", "selftest", "track-record", "antithesis"}},
@@ -48,7 +48,7 @@ func groupCommands(root *cobra.Command) {
 
 // mainCommands lists the commands that `pestle --help` shows, in the order in which a new user
 // needs them. They must fit on one screen.
-var mainCommands = []string{"init", "run", "replay", "campaign", "gate", "history", "plan", "shrink", "pack", "doctor", "broker"}
+var mainCommands = []string{"run", "scenarios", "campaign", "replay", "gate", "init", "broker"}
 
 const exitCodes = "Exit codes: 0 pass, 1 violation, 2 error, 3 inconclusive, 64 usage error."
 

@@ -29,7 +29,8 @@ and shrunk runs are listed under the settings of the original run.
 FOLDER is the directory that contains the campaigns (default "runs"). Their results
 are stored in FOLDER/history.db and remain there after a campaign's directory is
 deleted. Use --import to add campaigns or single runs from other directories.`,
-		Example: `  pestle history
+		Example: `  # These need the directories of campaigns:
+  pestle history
   pestle history campaigns
   pestle history --compare campaigns/monday campaigns/tuesday
   pestle history campaigns --import /old/campaigns`,

@@ -70,13 +70,15 @@ three scenarios, as a start for testing a broker that Pestle does not know.
 
 Systems:
 ` + list,
-		Example: `  pestle init
-  pestle init kafka
-  pestle init --compose docker-compose.yml
-  pestle init --example 'curl -d "email={id}@example.org" http://api:8000/signup'
+		Example: `  pestle init kafka
   pestle init --app python
   pestle init --client python
-  pestle init --system-file`,
+  pestle init --system-file
+
+  # These need a Compose project, and --example needs Docker:
+  pestle init
+  pestle init --compose docker-compose.yml
+  pestle init --example 'curl -d "email={id}@example.org" http://api:8000/signup'`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			chosen := len(args) > 0 || project.Files != nil || systemFile || cmd.Flags().Changed("client") || cmd.Flags().Changed("app")

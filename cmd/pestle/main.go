@@ -2,7 +2,7 @@
 // to pass those tests. Each subcommand has its own file and delegates its work to other
 // packages.
 //
-//	pestle run scenarios/first-light.yaml
+//	pestle run hazards
 //	pestle broker --data-path /var/lib/pestle
 package main
 
@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/broker/command"
+	"pestle/internal/brokerhelp"
 	"pestle/internal/cli"
 )
 
@@ -32,11 +33,15 @@ func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "pestle",
 		Short: "Chaos testing for message queues and their services",
-		Long: `Pestle finds out whether your service, or its message queue, loses or repeats
-work. It runs them under crashes and outages, and checks every message.`,
-		Example: `  pestle init           # start from your Compose project, service or broker
-  pestle run app.yaml   # inject faults, and name the one that loses work
-  pestle scenarios      # list the built-in tests of brokers`,
+		Long: `Pestle tests message brokers and their services under crashes, outages and disk
+faults, and checks every message. It includes a replicated broker of its own.`,
+		Example: `  pestle run hazards     # test a simulated cluster, in seconds
+  # Run a campaign, reproduce a failure from its seed, and gate a release:
+  pestle campaign hazards --world docker --seeds 4 --out nightly  # needs Docker
+  pestle run first-light --seed 7 --set target.durability=memory  # exit 1
+  pestle gate --policy gate.yaml nightly   # needs a policy; see its --help
+  pestle init --app go   # write an example service, and a test of it
+  pestle broker          # run Pestle's broker; needs the ports 4150 and 4151`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
@@ -45,6 +50,7 @@ work. It runs them under crashes and outages, and checks every message.`,
 		workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), chaosBrokerCommand(), hogCommand(), vmGuestCommand(), inContainerCommand(), payDebtsCommand(),
 		doctorCommand(), downCommand(), benchCommand(), exploreCommand(), exploreWorkerCommand(), selftestCommand(), systemsCommand(), linuxOnly(trackRecordCommand()), versionCommand())
 	root.AddCommand(command.Commands(brokerMachine())...)
+	brokerhelp.AddNeeds(root)
 	addVersionFlag(root)
 	cli.AddHelpCommand(root)
 	cli.AddCompletionCommand(root)

@@ -27,9 +27,9 @@ resume the shard, then run the same merge command again. Merge ignores history.d
 among its arguments.
 
 The exit codes are the same as for pestle campaign.`,
-		Example: `  pestle campaign swarm --seeds 1000 --shard 1/2 --out shards/1     # on one machine
-  pestle campaign swarm --seeds 1000 --shard 2/2 --out shards/2     # on another
-  pestle merge shards/* --out campaigns/swarm`,
+		Example: `  pestle campaign first-light --seeds 2 --shard 1/2 --out shards/1   # on one machine
+  pestle campaign first-light --seeds 2 --shard 2/2 --out shards/2   # on another
+  pestle merge shards/* --out campaigns/first`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dirs, err := campaignDirs(args)

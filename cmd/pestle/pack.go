@@ -40,7 +40,8 @@ does not write it if one of them is private, unless you add --include-private.
 
 Exit codes: 0 packed, 2 the archive cannot be written, 64 the input has no such
 finding or cannot be read.`,
-		Example: `  pestle pack runs/nats-1
+		Example: `  # These need a failed run or campaign:
+  pestle pack runs/nats-1
   pestle pack campaigns/nats-old --baseline campaigns/nats-new --out nats-bug.tar.gz
   pestle pack campaigns/nats-old --finding 87c7977c --json | jq -r .readme`,
 		Args: cobra.ExactArgs(1),

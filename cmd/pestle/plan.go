@@ -27,8 +27,8 @@ image's release, and plan runs the image for a moment to learn it.
 
 With --json, the full plan is written to standard output in the format of a
 run's plan.json, and the summary is written to standard error.`,
-		Example: `  pestle plan first-light --seed 1
-  pestle plan scenarios/first-light.yaml --seed 1 --set phases.chaos=2m
+		Example: `  pestle plan hazards --seed 1
+  pestle plan first-light --seed 1 --set phases.chaos=2m
   pestle plan first-light --seed 1 --json > plan.json`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

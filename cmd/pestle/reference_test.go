@@ -67,7 +67,9 @@ func cliReference(root *cobra.Command) string {
 	common := commonFlagRows(root)
 	fmt.Fprintf(&page, "\n## Common flags\n\nEach command names the ones that it takes.\n\n%s%s", flagTableHeader, strings.Join(common, ""))
 	for _, cmd := range visibleCommands(root) {
-		writeCommandReference(&page, cmd, common)
+		if cmd.Parent().Name() != "completion" { // cobra wrote the help of each shell
+			writeCommandReference(&page, cmd, common)
+		}
 	}
 	return page.String()
 }
@@ -75,7 +77,7 @@ func cliReference(root *cobra.Command) string {
 // commonFlagRows returns the rows of the flags that so many commands share that the page
 // describes them only once.
 func commonFlagRows(root *cobra.Command) []string {
-	const minCommands = 20
+	const minCommands = 10
 	var common []string
 	count := map[string]int{}
 	for _, cmd := range visibleCommands(root) {
@@ -90,16 +92,14 @@ func commonFlagRows(root *cobra.Command) []string {
 	return common
 }
 
-// visibleFlags returns the command's own flags, followed by those that it inherits.
+// visibleFlags returns the command's own flags. Those that it inherits are described with its parent.
 func visibleFlags(cmd *cobra.Command) []*pflag.Flag {
 	var flags []*pflag.Flag
-	add := func(f *pflag.Flag) {
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden && f.Name != "help" {
 			flags = append(flags, f)
 		}
-	}
-	cmd.LocalFlags().VisitAll(add)
-	cmd.InheritedFlags().VisitAll(add)
+	})
 	return flags
 }
 
@@ -113,6 +113,9 @@ func writeCommandReference(page *strings.Builder, cmd *cobra.Command, common []s
 		usage += " COMMAND"
 	}
 	text := strings.TrimSpace("Usage: " + usage + "\n\n" + strings.TrimSpace(cmd.Long))
+	if cmd.Example != "" {
+		text += "\n\nExamples:\n" + strings.TrimRight(cmd.Example, "\n")
+	}
 	fmt.Fprintf(page, "\n%s %s\n\n%s.\n\n```text\n%s\n```\n", level, cmd.CommandPath(), cmd.Short, text)
 
 	var rows, commonNames []string
@@ -129,9 +132,8 @@ func writeCommandReference(page *strings.Builder, cmd *cobra.Command, common []s
 	if len(commonNames) > 0 {
 		fmt.Fprintf(page, "\n[Common flags](#common-flags): %s.\n", strings.Join(commonNames, ", "))
 	}
-	if cmd.Example != "" {
-		example := strings.ReplaceAll("\n"+strings.TrimRight(cmd.Example, "\n"), "\n  ", "\n")
-		fmt.Fprintf(page, "\n<!-- not run: independent examples -->\n```sh%s\n```\n", example)
+	if cmd.HasAvailablePersistentFlags() && cmd.HasSubCommands() {
+		page.WriteString("\nThe subcommands take these flags too.\n")
 	}
 }
 

@@ -30,7 +30,8 @@ its timeline. Report does not check the history again; pestle check does.
 
 Exit codes: 0 the report was written, whatever the verdict, 2 the run directory is
 damaged or cannot be written, 64 usage error.`,
-		Example: `  pestle report runs/nats-1
+		Example: `  # These need the directory of a run:
+  pestle report runs/nats-1
   pestle report runs/nats-1 --verbose   # list every group of log entries
   pestle report runs/nats-1 --json | jq .broker_logs`,
 		Args: cobra.ExactArgs(1),

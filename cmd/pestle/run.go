@@ -59,10 +59,11 @@ seed that fails.
 Exit codes: 0 all required properties pass, 1 violation, 2 harness error,
 3 inconclusive, 64 usage error. With several seeds the exit code is 1 if any run
 had a violation, otherwise 2 if any had a harness error, otherwise 3 or 0.`,
-		Example: `  pestle run scenarios/first-light.yaml
-  pestle run scenarios/first-light.yaml --seed 1..20
-  pestle run scenarios/first-light.yaml --set target.durability=memory   # must fail
-  pestle run scenarios/first-light.yaml --json --out /tmp/run | tail -n 1`,
+		Example: `  pestle run first-light   # a built-in scenario; pestle scenarios lists them
+  pestle run first-light --seed 1..2
+  pestle run first-light --set target.durability=memory --shrink 0   # exit 1
+  pestle run first-light --json --out runs/first | tail -n 1
+  pestle run app.yaml      # needs that file, which pestle init writes`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return runSeeds(cmd, args[0], f) },
 	}
@@ -236,7 +237,7 @@ func executePlan(ctx context.Context, show *display, plan scenarios.Plan, o camp
 	// Announce the run, except for a simulation whose output goes to a log: it ends too
 	// soon for that to be useful.
 	if !worlds.IsSimulated(o.World) || show.Terminal || !show.brief {
-		show.status(fmt.Sprintf("running %s, seed %d, plan %s, world %s", plan.Title(), plan.Seed, plan.ShortHash(), o.World))
+		show.status(fmt.Sprintf("running %s, seed %d, in the %s world", plan.Title(), plan.Seed, o.World))
 	}
 	show.dir = dir
 	o.Progress, o.Line = show.progress, show.status
@@ -270,7 +271,7 @@ func shrinkFailure(ctx context.Context, show *display, plan scenarios.Plan, resu
 		return
 	}
 	if canSimulate {
-		show.line("the run failed; shrinking it in the simulator (up to %s of CPU time; Ctrl-C ends the search)", cpu)
+		show.line("the run failed; looking for a smaller one in the simulator (up to %s of CPU time; Ctrl-C ends the search)", cpu)
 	}
 	small, err := shrink.Run(ctx, shrink.RunOptions{
 		Run: result.Dir, Out: filepath.Join(result.Dir, smallestName), World: campaign.WorldSim, CPU: cpu, Progress: show.search,

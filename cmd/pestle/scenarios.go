@@ -39,7 +39,7 @@ In that table, SYSTEM is the system under test. WORLDS are the values that --wor
 accepts for the scenario, and the first one is the default.`,
 		Example: `  pestle scenarios
   pestle scenarios --system kafka
-  pestle scenarios --json | jq -r '.scenarios[] | select(.worlds[0] == "sim").name'`,
+  pestle scenarios --json | jq -r '.scenarios[] | select(.worlds[0] == "sim").name'   # needs jq`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if system != "" {

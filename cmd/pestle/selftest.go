@@ -51,7 +51,8 @@ To resume an interrupted selftest, run the same command with the same --out.
 Exit codes: 0 the results are as good as those in docs/results/track-record.md;
 1 a bug is no longer found, or a harmless change causes a false positive;
 2 the selftest itself failed; 64 usage error.`,
-		Example: `  pestle selftest --quick
+		Example: `  # These need Go, a clone of Pestle as the current directory, and minutes:
+  pestle selftest --quick
   pestle selftest --only ack-before-fsync,lease-forgotten --cpu 2m
   pestle selftest --only vote-forgotten --explore 1
   pestle selftest --out runs/selftest --unit-tests --record   # hours; updates docs/results/track-record.md`,
@@ -211,7 +212,8 @@ func selftestBuildCommand() *cobra.Command {
 		Short: "Build a binary with a planted bug",
 		Long: `Build compiles a pestle binary whose broker contains one planted bug. The binary
 works in every world. campaign/selftest/bugs/list.yaml describes each bug.`,
-		Example: `  pestle selftest build ack-before-fsync
+		Example: `  # This needs Go, and a clone of Pestle as the current directory:
+  pestle selftest build ack-before-fsync
   ./pestle-ack-before-fsync run everything`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -31,7 +31,8 @@ the first campaign has not done so yet.
 By default the server accepts only local connections. To listen on another address,
 set ` + tokenVariable + `; browsers then ask for that token as the password. The token
 is sent unencrypted, so use a TLS proxy on untrusted networks.`,
-		Example: `  pestle serve
+		Example: `  # These need a free port, and run until Ctrl-C:
+  pestle serve
   pestle serve campaigns --listen 127.0.0.1:9000
   ` + tokenVariable + `=$(cat token) pestle serve campaigns --listen :8080`,
 		Args: func(cmd *cobra.Command, args []string) error {

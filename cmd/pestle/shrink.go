@@ -52,7 +52,8 @@ ends the failure. With real processes, it must also fail five times of five.
 
 Exit codes: 0 the result was saved, 2 harness error, 3 the run does not fail (or no
 longer fails) or the search ended before its first failing run, 64 usage error.`,
-		Example: `  pestle shrink runs/first-light-7
+		Example: `  # These need the directory of a failed run:
+  pestle shrink runs/first-light-7
   pestle shrink runs/first-light-7 --out /tmp/small --save acked-before-sync
   pestle shrink campaigns/nightly/runs/kafka-3 --within 30m   # for a run with real processes`,
 		Args: cobra.ExactArgs(1),

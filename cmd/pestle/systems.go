@@ -23,7 +23,7 @@ func systemsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "systems",
 		Short:   "List, install and check the systems that Pestle can test",
-		Example: "  pestle systems list\n  pestle systems capabilities kafka\n  pestle systems install nats\n  pestle systems check system.yaml",
+		Example: "  pestle systems list\n  pestle systems capabilities kafka\n  pestle systems install nats        # needs the network\n  pestle systems check system.yaml   # needs a system file",
 	}
 	cmd.AddCommand(systemsListCommand(), systemsCapabilitiesCommand(), linuxOnly(systemsInstallCommand()), linuxOnly(systemsCheckCommand()))
 	return cmd
@@ -109,7 +109,8 @@ A run uses the newest installed release, unless target.version selects another.
 The name vm stands for the Linux kernel that --world vm needs.
 
 Exit codes: 0 installed, 2 the installation failed, 64 usage error.`,
-		Example: `  pestle systems install nats
+		Example: `  # These need Linux and the network:
+  pestle systems install nats
   pestle systems install nats@2.10.0 redis
   pestle systems install vm
   pestle run targets/nats-safe --set target.version=2.10.0`,

@@ -52,7 +52,8 @@ wrong answer it keeps the logs in a temporary directory.
 
 Exit codes: 0 every answer is right, 1 an answer is wrong or a node does not start,
 2 a program is missing, 3 interrupted, 64 usage error or invalid file.`,
-		Example: `  pestle systems check system.yaml
+		Example: `  # These need a system file; pestle init --system-file writes one:
+  pestle systems check system.yaml
   pestle systems check system.yaml --set target.nodes=3 --set target.settings.sync=never
   pestle systems check system.yaml --only pause,kill --json`,
 		Args: cobra.ExactArgs(1),

@@ -50,7 +50,8 @@ with it.
 
 In Pestle's source tree, the table is in ` + sourceTreeTable + `. Elsewhere, name a
 file with --file.`,
-		Example: `  pestle track-record                       # all bugs, five seeds each; takes about an hour
+		Example: `  # These need Linux, and download the brokers:
+  pestle track-record                       # all bugs, five seeds each; takes about an hour
   pestle track-record nats-6888 --seeds 1..20 --file record.md`,
 		RunE: func(cmd *cobra.Command, names []string) error {
 			first, last, err := seedRange(seeds)

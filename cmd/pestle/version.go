@@ -19,7 +19,7 @@ build. The commit is unknown if the binary was built outside a git checkout, or
 with -buildvcs=false by anything but .ci/release. The JSON object also says
 whether the checkout had uncommitted changes.`,
 		Example: `  pestle version
-  pestle version --json | jq -r .commit`,
+  pestle version --json | jq -r .commit   # needs jq`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !asJSON {

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/broker/command"
+	"pestle/internal/brokerhelp"
 	"pestle/internal/buildinfo"
 	"pestle/internal/cli"
 )
@@ -43,13 +44,14 @@ together with the tools that operate it.
 
 Without a command, pestled runs the broker and takes nsqd's flags. They are
 listed by: pestled broker --help`,
-		Example: `  pestled --data-path /var/lib/pestle  # run the broker
-  pestled cluster status               # show the nodes of its cluster`,
+		Example: `  pestled --data-path /var/lib/pestle  # run the broker; needs that directory
+  pestled cluster status               # show its nodes; needs a running broker`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
 	cobra.EnableCommandSorting = false
 	root.AddCommand(command.Commands(command.RealMachine{})...)
+	brokerhelp.AddNeeds(root)
 	renameInHelp(root)
 	root.AddCommand(versionCommand())
 	cli.AddHelpCommand(root)
@@ -76,7 +78,7 @@ func versionCommand() *cobra.Command {
 		Use:     "version",
 		Short:   "Print the version",
 		Long:    "Version prints the version, the commit, the Go release and the platform of this\nbuild.",
-		Example: "  pestled version\n  pestled version --json | jq -r .commit",
+		Example: "  pestled version\n  pestled version --json | jq -r .commit   # needs jq",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if asJSON {

@@ -16,10 +16,10 @@ func AddCompletionCommand(root *cobra.Command) {
 flags, scenario names and flag values. The help of each subcommand explains how
 to install the script permanently.`
 	examples := map[string]string{
-		"bash":       "  source <(pestle completion bash)",
-		"zsh":        "  source <(pestle completion zsh)",
-		"fish":       "  pestle completion fish | source",
-		"powershell": "  pestle completion powershell | Out-String | Invoke-Expression",
+		"bash":       "  source <(pestle completion bash)   # needs bash-completion",
+		"zsh":        "  source <(pestle completion zsh)   # needs zsh",
+		"fish":       "  pestle completion fish | source   # needs fish",
+		"powershell": "  pestle completion powershell | Out-String | Invoke-Expression   # needs PowerShell",
 	}
 	var all []string
 	for _, shell := range cmd.Commands() {
