@@ -326,16 +326,12 @@ func TestAddHazards(t *testing.T) {
 // TestGeneratedHazardsPage checks docs/reference/hazards.md against the catalog; -update rewrites it.
 func TestGeneratedHazardsPage(t *testing.T) {
 	page := "\n| hazard | it is tested if | it finds |\n|---|---|---|\n"
-	examples := "\nThese lines test one hazard each:\n\n| hazard | add to the scenario |\n|---|---|\n"
 	for _, h := range Hazards() {
 		name := "`" + h.Name + "`"
-		if h.Example != "" {
-			examples += "| " + name + " | " + strings.NewReplacer("{name", "`{name", "{kind", "`{kind", "}}", "}}`", "last}", "last}`", "4s}", "4s}`").Replace(h.Example) + " |\n"
-		}
 		if h.cluster {
 			name += " (clusters)"
 		}
 		page += "| " + name + " | " + sentence(t, h.Means) + " | " + sentence(t, h.Finds) + " |\n"
 	}
-	checkGeneratedPage(t, "../docs/reference/hazards.md", page+examples)
+	checkGeneratedPage(t, "../docs/reference/hazards.md", page)
 }

@@ -21,7 +21,7 @@ func declareMessageOrdering() declaration {
 			Slug: MessageOrdering, Class: Safety,
 			Statement:  "within one partition with a single consumer, a message that was acked before another was sent is delivered first",
 			Needs:      "the run must check the order of two messages, with a fault that took effect between them",
-			Exemptions: "order is not required of deferred and requeued messages, or of a message whose first delivery may have been lost to a fault, a message timeout, a broker that waited for CPU or a dead consumer that a rejoining broker revived",
+			Exemptions: "order is not required of deferred and requeued messages, or of a message whose first delivery may have been lost to a fault, a message timeout, a wait for CPU by a broker that the workload needs, or a dead consumer that a rejoining broker revived",
 			Headline:   "Message {id} was delivered after a message that was sent later",
 		},
 		causes: []Cause{

@@ -11,13 +11,18 @@ import (
 // rewrites it.
 func TestGeneratedPropertiesPage(t *testing.T) {
 	var b strings.Builder
-	b.WriteString("\n| property | class | required by default | guarantee |\n|---|---|---|---|\n")
+	b.WriteString("\nA broker's scenario requires these by default:\n\n| property | class | guarantee |\n|---|---|---|\n")
+	others := map[Class][]string{}
 	for _, e := range Catalog() {
-		required := ""
+		link := fmt.Sprintf("[`%s`](#%[1]s)", e.Slug)
 		if slices.Contains(Core(), e.Slug) {
-			required = "yes"
+			fmt.Fprintf(&b, "| %s | %s | %s |\n", link, e.Class, sentence(t, e.Statement))
+		} else {
+			others[e.Class] = append(others[e.Class], link)
 		}
-		fmt.Fprintf(&b, "| [`%s`](#%s) | %s | %s | %s |\n", e.Slug, e.Slug, e.Class, required, sentence(t, e.Statement))
+	}
+	for _, class := range []Class{Safety, Liveness} {
+		fmt.Fprintf(&b, "\nThe other %s properties are %s.\n", class, strings.Join(others[class], ", "))
 	}
 	for _, e := range Catalog() {
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n- **Required evidence:** %s\n- **Exemptions:** %s\n",

@@ -10,28 +10,21 @@ import (
 	"pestle/scenarios/form/formtest"
 )
 
-// kindTable renders the fault catalog as a Markdown table, one row per kind.
-func kindTable() []byte {
-	var b bytes.Buffer
-	b.WriteString("\n| kind | what happens | parameters other than `for` |\n|---|---|---|\n")
+// kindIndex renders the names of the fault catalog as a Markdown list, one item per class.
+func kindIndex() []byte {
+	var classes []faults.Class
+	links := map[faults.Class][]string{}
 	for _, k := range faults.Kinds() {
-		fmt.Fprintf(&b, "| [`%s`](#%s) | %s | %s |\n", k.Kind, k.Kind, sentence(k.Does)+".", paramNames(k))
+		if links[k.Class] == nil {
+			classes = append(classes, k.Class)
+		}
+		links[k.Class] = append(links[k.Class], fmt.Sprintf("[`%s`](#%[1]s)", k.Kind))
+	}
+	b := bytes.NewBufferString("\n")
+	for _, class := range classes {
+		fmt.Fprintf(b, "- **%s:** %s\n", sentence(string(class)), strings.Join(links[class], ", "))
 	}
 	return b.Bytes()
-}
-
-func paramNames(k faults.Spec) string {
-	var names []string
-	for _, p := range k.Params {
-		switch {
-		case noKey(p):
-		case p.Optional:
-			names = append(names, "(`"+p.Name+"`)")
-		default:
-			names = append(names, "`"+p.Name+"`")
-		}
-	}
-	return strings.Join(names, ", ")
 }
 
 // kindSections renders the fault catalog as Markdown, one section per kind.
@@ -48,9 +41,9 @@ func kindSections() []byte {
 		case k.Cluster:
 			b.WriteString("- **Fault model:** only for clusters. Over a whole run, it may hit only a minority of the brokers.\n")
 		case k.Loses():
-			b.WriteString("- **Fault model:** it can destroy a broker's copy of a message. With one broker, only `no-data-corruption` can be required. In a cluster, it may hit only a minority of the brokers over a whole run.\n")
+			b.WriteString("- **Fault model:** it can destroy a broker's copy of a message, which limits [what can be required](fault-model.md#a-single-broker).\n")
 		case k.TakesAway:
-			b.WriteString("- **Fault model:** it takes a broker down, so in a cluster it may hit only a minority of the brokers at a time.\n")
+			b.WriteString("- **Fault model:** it takes a broker [away](fault-model.md#a-cluster).\n")
 		}
 		fmt.Fprintf(&b, "- **Worlds:** %s. **Targets:** %s.\n", strings.Join(k.Worlds, ", "), roleList(k.Roles))
 		b.WriteString("\n| parameter | value | meaning |\n|---|---|---|\n")

@@ -28,7 +28,7 @@ func TestGeneratedSchema(t *testing.T) {
 // TestGeneratedFaultsPage checks that the fault documentation matches the fault catalog.
 func TestGeneratedFaultsPage(t *testing.T) {
 	formtest.Same(t, *update, "../docs/reference/faults.md", func(old []byte) []byte {
-		old = formtest.Fill(t, old, "kinds", append(kindTable(), kindSections()...))
+		old = formtest.Fill(t, old, "kinds", append(kindIndex(), kindSections()...))
 		old = formtest.Fill(t, old, "shapes", shapeTable())
 		return formtest.Fill(t, old, "points", pointTable())
 	})

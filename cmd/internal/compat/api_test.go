@@ -16,7 +16,7 @@ import (
 )
 
 // beforeThePromise is the one release that predates the promise of a stable Go API. Some of
-// its API has changed since; docs/upgrading.md lists the changes.
+// its API has changed since; CHANGELOG.md lists the changes.
 const beforeThePromise = "0.1.0"
 
 // checkAPI compares the importable Go packages with the release's.
@@ -36,15 +36,15 @@ func (r *release) checkAPI(t *testing.T) {
 	}
 	for _, name := range listed {
 		if !documented[name] {
-			t.Errorf("docs/upgrading.md lists %s as changed since %s, but apidiff does not", name, r.name)
+			t.Errorf("CHANGELOG.md lists %s as changed since %s, but apidiff does not", name, r.name)
 		}
 	}
 }
 
-// documentedNames returns the changed Go names that docs/upgrading.md lists in the first
+// documentedNames returns the changed Go names that CHANGELOG.md lists in the first
 // column of its table.
 func documentedNames(t *testing.T, source string) (names []string) {
-	text := must(os.ReadFile(filepath.Join(source, "docs", "upgrading.md")))(t)
+	text := must(os.ReadFile(filepath.Join(source, "CHANGELOG.md")))(t)
 	_, section, _ := strings.Cut(string(text), "### Go names that changed\n")
 	section, _, _ = strings.Cut(section, "\n#")
 	for _, cell := range regexp.MustCompile(`(?m)^\|[^|]*`).FindAllString(section, -1) {

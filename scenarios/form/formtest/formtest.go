@@ -123,8 +123,12 @@ func Briefly(k form.Key) string {
 			return "`" + strings.Join(k.Choices, "`, `") + "`, or a mapping, see below"
 		}
 		return "`" + strings.Join(k.Choices, "`, `") + "`"
+	case form.Slug:
+		return "name"
 	case form.Slugs:
 		return "name, or list of names"
+	case form.Command:
+		return "command"
 	case form.Drawn:
 		return "`" + strings.Join(k.Choices, "`, `") + "`, or a list of them"
 	case form.Choices:
