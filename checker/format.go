@@ -2,7 +2,8 @@ package checker
 
 import (
 	"fmt"
-	"strings"
+
+	"pestle/checker/internal/phrase"
 )
 
 // emptyHistory is the reason why a property is inconclusive for a history without events.
@@ -18,13 +19,7 @@ func (r *run) at(t int64) string {
 	return fmt.Sprintf("%d.%06d s", t/1e9, t%1e9/1e3)
 }
 
-// duration formats a non-negative duration, such as "285 ms" or "1.5 s".
-func duration(ns int64) string {
-	if ns < 1e9 {
-		return thousandths(ns/1e3) + " ms"
-	}
-	return thousandths(ns/1e6) + " s"
-}
+func duration(ns int64) string { return phrase.Duration(ns) }
 
 // roughDuration formats a long time in whole seconds or minutes.
 func roughDuration(ns int64) string {
@@ -33,11 +28,6 @@ func roughDuration(ns int64) string {
 		return count(ns/second, "second", "seconds")
 	}
 	return count(ns/minute, "minute", "minutes")
-}
-
-// thousandths formats n/1000 without trailing zeros.
-func thousandths(n int64) string {
-	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%d.%03d", n/1000, n%1000), "0"), ".")
 }
 
 // byteSize formats a non-negative size, such as "812 bytes" or "1.1 MB".
@@ -55,13 +45,7 @@ func byteSize(n int64) string {
 	return fmt.Sprintf("%d.%d %s", tenths/10, tenths%10, name)
 }
 
-// count formats n followed by the singular or plural noun.
-func count[N int | int64 | uint64](n N, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
-}
+func count[N int | int64 | uint64](n N, one, many string) string { return phrase.Count(n, one, many) }
 
 // grouped formats a non-negative number with commas, such as "15,964".
 func grouped(n int64) string {

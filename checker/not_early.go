@@ -31,9 +31,6 @@ func declareNotEarly() declaration {
 	}
 }
 
-// dueGrain is the rounding allowed in a due time, in ns. NSQ counts delays in milliseconds.
-const dueGrain = 1_000_000
-
 // notEarly checks that a delayed message is not delivered before it is due.
 //
 // A deferred message is due no earlier than its first attempt plus its delay. Due times use

@@ -1,19 +1,15 @@
 package checker
 
-// noticeLag is the longest time, in nanoseconds, by which a cause may be recorded after its
-// effect. For example, a broker may redeliver a dead consumer's messages before the harness
-// records the exit or the client notices the lost connection.
-const noticeLag = 1_000_000_000
+import "pestle/checker/internal/finding"
 
-// failoverLag is the longest time, in nanoseconds, by which a cause may be recorded after
-// its effect when leadership changes. The new leader can deliver before the isolated old
-// leader steps down and closes its connections, or before the client times out.
-const failoverLag = 5_000_000_000
-
-// settleTime is the time after which a consumer's FIN counts as durable if no fault or
-// disconnect is recorded, in nanoseconds. It exceeds the 2.5 seconds that a client may need
-// to notice that it sent the FIN on a dead connection.
-const settleTime = 3_000_000_000
+// The margins of time, which package finding explains.
+const (
+	noticeLag          = finding.NoticeLag
+	failoverLag        = finding.FailoverLag
+	settleTime         = finding.SettleTime
+	dueGrain           = finding.DueGrain
+	disturbanceLingers = finding.DisturbanceLingers
+)
 
 // suspicion is an anomaly that waits for its excuse, which may be recorded late.
 type suspicion struct {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pestle/checker/internal/model"
+	"pestle/checker/internal/oldtopics"
 	"pestle/history/queue"
 )
 
@@ -13,7 +14,7 @@ import (
 // modelIncidents returns the excuses of the brokers and their links, as the model sees them.
 func (r *run) modelIncidents() (list []model.Incident) {
 	add := func(s *scope, without excuseCause, broker, peer string) {
-		s.each((anyUnrest|tcpBackoff|damagedBroker)&^(clockJump|without), r.now, func(cause excuseCause, p period) {
+		s.each((anyDisturbance|tcpBackoff|damagedBroker)&^(clockJump|without), r.now, func(cause excuseCause, p period) {
 			x := model.Incident{Period: model.Period{From: p.from, To: p.to, Excuse: model.Excuse(cause)}, Kind: incidentKindOf(cause), Broker: broker, Peer: peer}
 			if list = append(list, x); cause == stopped { // it first stalls the broker, and then ends it
 				x.Kind = model.Crash
@@ -108,31 +109,33 @@ func evidenceOf(slug string, e model.Evidence, used bool) modelEvidence {
 }
 
 // modelRows returns the properties that the reference model judges. The model runs once for all of
-// them. A history of release 0.3.0 has notes in place of the model's records; see legacyTopics.
+// them. A history of release 0.3.0 has notes in place of the model's records; see package oldtopics.
 func (c *Checker) modelRows() []propertyRow {
 	var report *modelSummary
-	s := &c.side.legacy
-	row := func(shared **run, ofNotes func() rawResult, d declaration) propertyRow {
-		return propertyRow{shared, func() rawResult {
-			if ofNotes != nil && !c.side.rounds.used {
-				return ofNotes()
-			}
+	row := func(d declaration) propertyRow {
+		return propertyRow{&c.run, func() rawResult {
 			if report == nil {
 				report = c.side.rounds.summarize(c.run)
 			}
 			return c.modelResult(d, report)
 		}, d}
 	}
+	rowOrOld := func(d declaration, old oldtopics.Property) propertyRow {
+		if c.side.rounds.used {
+			return row(d)
+		}
+		return propertyRow{&c.run, func() rawResult { return c.side.old.result(c.run, old) }, d}
+	}
 	return []propertyRow{
-		row(&s.conservation.run, s.conservation.result, declareConservation()),
-		row(&s.spacing.run, s.spacing.result, declareRetrySpacing()),
-		row(&s.keyOrder.run, s.keyOrder.result, declareOrderByKey()),
-		row(&s.owners.run, s.owners.result, declareOneOwner()),
-		row(&s.multicast.run, s.multicast.result, declareMulticastCompleteness()),
-		row(&s.replay.run, s.replay.result, declareReplayCompleteness()),
-		row(&s.gone.run, s.gone.result, declareStaysGone()),
-		row(&c.run, nil, declareDeliveryRules()),
-		row(&c.run, nil, declareResponsesTruthful()),
+		rowOrOld(declareConservation(), oldtopics.Conservation),
+		rowOrOld(declareRetrySpacing(), oldtopics.RetrySpacing),
+		rowOrOld(declareOrderByKey(), oldtopics.OrderByKey),
+		rowOrOld(declareOneOwner(), oldtopics.OneOwner),
+		rowOrOld(declareMulticastCompleteness(), oldtopics.MulticastCompleteness),
+		rowOrOld(declareReplayCompleteness(), oldtopics.ReplayCompleteness),
+		rowOrOld(declareStaysGone(), oldtopics.StaysGone),
+		row(declareDeliveryRules()),
+		row(declareResponsesTruthful()),
 	}
 }
 

@@ -12,7 +12,7 @@ const mixedForms = "a history must describe its side topics either with queue- r
 // sideTopics holds what a history says about the side topics.
 type sideTopics struct {
 	rounds modelRounds
-	legacy legacyTopics
+	old    oldTopics
 }
 
 // note handles a note about a side topic.
@@ -24,10 +24,10 @@ func (s *sideTopics) note(r *run, e *history.Event) error {
 	case e.What == history.NoteSideSlow:
 		r.onBrokers.of(anyBroker).grant(slowCluster, e.T, e.T)
 		return nil
-	case isRecord && len(s.legacy.topics) > 0, !isRecord && s.rounds.used:
+	case isRecord && s.old.checks.Used(), !isRecord && s.rounds.used:
 		return errors.New(mixedForms)
 	case !isRecord:
-		return s.legacy.note(e)
+		return s.old.checks.Note(e)
 	}
 	record, err := queue.Decode(e)
 	if err != nil {

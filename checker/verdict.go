@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/checker/internal/finding"
 	"pestle/history"
 	"pestle/internal/gap"
 )
@@ -67,7 +68,7 @@ func (v Violation) Identify(property string) Cause {
 // newViolation returns a violation that the event e proves. The code names its cause. The
 // text and args are formatted as by fmt.Sprintf to give its Detail.
 func newViolation(e *history.Event, code, text string, args ...any) Violation {
-	return Violation{ID: e.ID, Channel: e.Channel, Pos: e.Pos, T: e.T, Code: code, Detail: fmt.Sprintf(text, args...)}
+	return Violation(finding.New(e, code, text, args...))
 }
 
 // Exposure holds a property's coverage counters under their legacy keys, such as "messages

@@ -1,6 +1,11 @@
-package checker
+package oldtopics
 
-import "pestle/history"
+import (
+	"pestle/checker/internal/finding"
+	"pestle/checker/internal/model"
+	"pestle/checker/internal/phrase"
+	"pestle/history"
+)
 
 // retentionMargin is how much earlier than its age limit a message may be discarded, in ns.
 // A group's clock can differ from true time by a network delay.
@@ -10,8 +15,7 @@ const retentionMargin = 1_000_000_000
 // delivers every message that was still within the topic's retention period, even while
 // older messages are being discarded.
 type replayCompleteness struct {
-	run *run
-	findings
+	check
 	used             bool
 	replayed, beyond int64
 }
@@ -27,16 +31,19 @@ func (p *replayCompleteness) counted(ch *sideChannel, e *history.Event) {
 			p.replayed++
 		case ch.soughtAt-m.sentAt > ch.retention-retentionMargin:
 			p.beyond++
-		case p.excuse(p.run.wrongClock(m.sentAt, e.T, ch.retention-retentionMargin-(ch.soughtAt-m.sentAt))):
+		case p.Excuse(p.run.WrongClock(m.sentAt, e.T, ch.retention-retentionMargin-(ch.soughtAt-m.sentAt))):
 		default:
-			v := newViolation(e, causeNotReplayed, "%s was sent at %s and is retained for %s, but was not delivered after %s was moved to the earliest message at %s",
-				m.id, p.run.at(m.sentAt), duration(ch.retention), ch, p.run.at(ch.soughtAt))
+			v := finding.New(e, model.NotReplayed, "%s was sent at %s and is retained for %s, but was not delivered after %s was moved to the earliest message at %s",
+				m.id, p.run.At(m.sentAt), phrase.Duration(ch.retention), ch, p.run.At(ch.soughtAt))
 			v.ID = m.id
-			p.add(v)
+			p.Add(v)
 		}
 	}
 }
 
-func (p *replayCompleteness) result() rawResult {
-	return p.run.sideResult(&p.findings, counts{"messages-replayed": p.replayed, "messages-trimmed": p.beyond}, p.used, p.replayed, "replay", "no replay of retained messages was completed")
+func (p *replayCompleteness) evidence() Evidence {
+	return Evidence{
+		Exposure: map[string]int64{"messages-replayed": p.replayed, "messages-trimmed": p.beyond},
+		Checked:  p.replayed, Used: p.used, Feature: "replay", Missing: "no replay of retained messages was completed",
+	}
 }

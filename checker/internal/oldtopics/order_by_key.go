@@ -1,6 +1,10 @@
-package checker
+package oldtopics
 
-import "pestle/history"
+import (
+	"pestle/checker/internal/finding"
+	"pestle/checker/internal/model"
+	"pestle/history"
+)
 
 // orderByKey checks that all messages with one key are in one partition, and that an ordered
 // channel delivers them in the order in which they were published.
@@ -9,8 +13,7 @@ import "pestle/history"
 // the consumers take one message at a time, the earlier message must also be finished, or
 // be a dead letter and so never be delivered again.
 type orderByKey struct {
-	run *run
-	findings
+	check
 	used  bool
 	pairs int64
 }
@@ -18,8 +21,8 @@ type orderByKey struct {
 // consumed checks a delivery. Call it before d is updated with this delivery.
 func (p *orderByKey) consumed(ch *sideChannel, m *sideMessage, d *sideDelivery, e *history.Event) {
 	if d.overtaken != nil && e.Pos == d.pos && ch.seekingAt == 0 { // The overtaken message was not dead.
-		from, to := d.consumedAt, e.T+noticeLag
-		p.run.suspect(&p.findings, noticeLag, *d.overtaken, func() excuseCause { return p.run.unrest(from, to, anyUnrest) })
+		from, to := d.consumedAt, e.T+finding.NoticeLag
+		p.Suspect(*d.overtaken, func() finding.Excuse { return p.run.Disturbed(from, to, p.run.Disturbance) })
 	}
 	if d.overtaken = nil; m.key == nil || d.consumedAt != 0 {
 		return
@@ -29,7 +32,7 @@ func (p *orderByKey) consumed(ch *sideChannel, m *sideMessage, d *sideDelivery, 
 		m.key.partition = partition
 	case partition:
 	default:
-		p.add(newViolation(e, causeKeySplit, "%s with the key %s is in partition %s of %s, but another message with that key is in partition %s", e.ID, m.key.name, partition, ch.topic.name, m.key.partition))
+		p.Add(finding.New(e, model.KeySplit, "%s with the key %s is in partition %s of %s, but another message with that key is in partition %s", e.ID, m.key.name, partition, ch.topic.name, m.key.partition))
 		return
 	}
 	if ch.settings[history.SettingOrdered] == 0 {
@@ -51,17 +54,20 @@ func (p *orderByKey) consumed(ch *sideChannel, m *sideMessage, d *sideDelivery, 
 	ch.reached[m.key.name] = max(next, len(earlier)) // Each overtaken message is reported once.
 	switch before := ch.deliveries[last.id]; {
 	case next < len(earlier):
-		p.add(newViolation(e, causeKeyOutOfOrder, "%s was delivered on %s at %s before %s, which has the same key and was acked before it was sent", e.ID, ch, p.run.at(e.T), earlier[next].id))
+		p.Add(finding.New(e, model.KeyOutOfOrder, "%s was delivered on %s at %s before %s, which has the same key and was acked before it was sent", e.ID, ch, p.run.At(e.T), earlier[next].id))
 	case ch.owes(last) && before != nil && !before.finished && ch.settings[history.SettingInFlight] == 1:
-		v := newViolation(e, causeKeyOutOfOrder, "%s was delivered on %s at %s while %s, an earlier message with the same key, was waiting for its retry", e.ID, ch, p.run.at(e.T), last.id)
+		v := finding.New(e, model.KeyOutOfOrder, "%s was delivered on %s at %s while %s, an earlier message with the same key, was waiting for its retry", e.ID, ch, p.run.At(e.T), last.id)
 		if ch.settings[history.SettingMaxAttempts] == 0 {
-			p.add(v)
+			p.Add(v)
 		} else {
 			before.overtaken = &v
 		}
 	}
 }
 
-func (p *orderByKey) result() rawResult {
-	return p.run.sideResult(&p.findings, counts{"pairs-checked": p.pairs}, p.used, p.pairs, "ordered channel", "no ordered channel delivered two messages with the same key")
+func (p *orderByKey) evidence() Evidence {
+	return Evidence{
+		Exposure: map[string]int64{"pairs-checked": p.pairs},
+		Checked:  p.pairs, Used: p.used, Feature: "ordered channel", Missing: "no ordered channel delivered two messages with the same key",
+	}
 }

@@ -1,6 +1,12 @@
-package checker
+package oldtopics
 
-import "pestle/history"
+import (
+	"math"
+
+	"pestle/checker/internal/finding"
+	"pestle/checker/internal/model"
+	"pestle/history"
+)
 
 // oneOwner checks that each partition of an ordered channel has one consumer at a time.
 //
@@ -9,8 +15,7 @@ import "pestle/history"
 // for a limited time. While the brokers are disturbed,
 // a consumer may still hold a message that the target has already taken back.
 type oneOwner struct {
-	run *run
-	findings
+	check
 	used                      bool
 	deliveries, moves, exempt int64
 }
@@ -18,7 +23,7 @@ type oneOwner struct {
 // ownership is what the consumers have seen of one partition.
 type ownership struct {
 	consumer   string           // the consumer of the latest delivery
-	by         *scope           // its excuses
+	by         *consumer        // its connections
 	consumedAt int64            // time of that delivery
 	held       map[string]int64 // times of that consumer's unanswered deliveries, by position
 	timeouts   int              // number of its messages that may have timed out
@@ -30,8 +35,8 @@ type ownership struct {
 // Further timeouts double that, up to four times.
 func (p *oneOwner) noteTimeout(ch *sideChannel, o *ownership, delivered int64) {
 	const leastHeld, factor, doublings = 1_000_000_000, 4, 4
-	if p.run.now >= p.run.earliestTimeout(delivered, ch.settings[history.SettingMsgTimeout]) {
-		o.returnsBy = max(o.returnsBy, p.run.now+max(p.run.now-delivered, leastHeld)*factor<<min(o.timeouts, doublings))
+	if p.run.Now() >= p.run.EarliestTimeout(delivered, ch.settings[history.SettingMsgTimeout]) {
+		o.returnsBy = max(o.returnsBy, p.run.Now()+max(p.run.Now()-delivered, leastHeld)*factor<<min(o.timeouts, doublings))
 		o.timeouts++
 	}
 }
@@ -59,9 +64,9 @@ func (p *oneOwner) consumed(ch *sideChannel, e *history.Event) {
 
 func (p *oneOwner) checkDelivery(ch *sideChannel, o *ownership, e *history.Event) {
 	moved := o.consumer != e.Consumer
-	if excused := p.run.unrest(o.consumedAt, e.T, anyUnrest); excused != 0 {
+	if excused := p.run.Disturbed(o.consumedAt, e.T, p.run.Disturbance); excused != 0 {
 		p.exempt++
-		p.excuse(excused.when(moved))
+		p.Excuse(excused.When(moved))
 		return
 	}
 	if p.deliveries++; !moved {
@@ -70,8 +75,8 @@ func (p *oneOwner) checkDelivery(ch *sideChannel, o *ownership, e *history.Event
 	p.moves++
 	// The end of the previous owner's connection, or a failover, may be recorded after the move.
 	previous, since, movedAt := o.by, o.consumedAt, e.T
-	excused := func() excuseCause {
-		return previous.since(since+1, lost) | p.run.unrest(since, movedAt+noticeLag, anyUnrest)
+	excused := func() finding.Excuse {
+		return p.run.reconnected(previous, since+1, math.MaxInt64) | p.run.Disturbed(since, movedAt+finding.NoticeLag, p.run.Disturbance)
 	}
 	latest := int64(0)
 	//det:orderfree the loop takes a maximum
@@ -79,10 +84,10 @@ func (p *oneOwner) checkDelivery(ch *sideChannel, o *ownership, e *history.Event
 		latest = max(latest, at)
 	}
 	switch partition := sidePartition(e.Pos); {
-	case latest != 0 && e.T < p.run.earliestTimeout(latest, ch.settings[history.SettingMsgTimeout]):
-		p.run.suspect(&p.findings, noticeLag, newViolation(e, causeTwoOwners, "%s received %s from partition %s of %s at %s, while %s still held a message of that partition", e.Consumer, e.ID, partition, ch, p.run.at(e.T), o.consumer), excused)
-	case max(ch.changedAt, o.returnsBy)+unrestLingers < o.consumedAt:
-		p.run.suspect(&p.findings, noticeLag, newViolation(e, causeOwnerChanged, "partition %s of %s moved from %s to %s at %s, although no consumer had joined or left since %s", partition, ch, o.consumer, e.Consumer, p.run.at(e.T), p.run.at(ch.changedAt)), excused)
+	case latest != 0 && e.T < p.run.EarliestTimeout(latest, ch.settings[history.SettingMsgTimeout]):
+		p.Suspect(finding.New(e, model.TwoOwners, "%s received %s from partition %s of %s at %s, while %s still held a message of that partition", e.Consumer, e.ID, partition, ch, p.run.At(e.T), o.consumer), excused)
+	case max(ch.changedAt, o.returnsBy)+finding.DisturbanceLingers < o.consumedAt:
+		p.Suspect(finding.New(e, model.OwnerChanged, "partition %s of %s moved from %s to %s at %s, although no consumer had joined or left since %s", partition, ch, o.consumer, e.Consumer, p.run.At(e.T), p.run.At(ch.changedAt)), excused)
 	}
 }
 
@@ -105,9 +110,10 @@ func (p *oneOwner) left(ch *sideChannel, e *history.Event) {
 	}
 }
 
-func (p *oneOwner) result() rawResult {
-	j := p.run.sideResult(&p.findings, counts{"deliveries-checked": p.deliveries, "partitions-moved": p.moves, "deliveries-exempt": p.exempt},
-		p.used, p.deliveries, "ordered channel", "no partition of an ordered channel delivered two messages unaffected by faults")
-	j.checked = p.deliveries + p.exempt - j.findings.excused.total()
-	return j
+func (p *oneOwner) evidence() Evidence {
+	return Evidence{
+		Exposure: map[string]int64{"deliveries-checked": p.deliveries, "partitions-moved": p.moves, "deliveries-exempt": p.exempt},
+		Checked:  p.deliveries, WithExcused: p.deliveries + p.exempt, Used: p.used, Feature: "ordered channel",
+		Missing: "no partition of an ordered channel delivered two messages unaffected by faults",
+	}
 }

@@ -1,18 +1,22 @@
-package checker
+// Package oldtopics checks the side topics in a history of release 0.3.0. That release wrote notes (see
+// history.NoteSideChannel) without the requests, delays and limits that the reference model needs.
+// The checks learn of faults only through a Run, and report only to Findings.
+package oldtopics
 
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
+	"pestle/checker/internal/finding"
+	"pestle/checker/internal/model"
 	"pestle/history"
 )
 
-// legacyTopics checks the side topics in a history of release 0.3.0. That release wrote notes (see
-// history.NoteSideChannel) without the requests, delays and limits that the reference model needs.
-// The files named legacy_*.go serve only such histories.
-type legacyTopics struct {
+// Checks holds the state of the side topics, and the check of each property.
+type Checks struct {
 	topics map[string]*sideTopic
 
 	conservation conservation
@@ -23,6 +27,23 @@ type legacyTopics struct {
 	replay       replayCompleteness
 	gone         staysGone
 }
+
+// New returns the checks for one history.
+func New(r Run, causes Causes, findings func(Property) Findings) *Checks {
+	shared := &run{r, causes}
+	s := &Checks{}
+	s.conservation.check = check{findings(Conservation), shared}
+	s.spacing.check = check{findings(RetrySpacing), shared}
+	s.keyOrder.check = check{findings(OrderByKey), shared}
+	s.owners.check = check{findings(OneOwner), shared}
+	s.multicast.check = check{findings(MulticastCompleteness), shared}
+	s.replay.check = check{findings(ReplayCompleteness), shared}
+	s.gone.check = check{findings(StaysGone), shared}
+	return s
+}
+
+// Used reports whether the history has such a side topic.
+func (s *Checks) Used() bool { return len(s.topics) > 0 }
 
 type sideTopic struct {
 	name     string
@@ -58,8 +79,8 @@ type sideChannel struct {
 	first                  bool                     // the topic had no channel before, so this one also gets the earlier messages
 	deliveries             map[string]*sideDelivery // by message ID
 
-	changedAt  int64             // when a consumer last joined or left
-	consumers  map[string]*scope // the excuses of each consumer's connections
+	changedAt  int64                // when a consumer last joined or left
+	consumers  map[string]*consumer // by name
 	partitions map[string]*ownership
 	reached    map[string]int // for each key, the index in acked of the first message that is owed and was not delivered
 	counted    bool
@@ -82,13 +103,13 @@ func (ch *sideChannel) owes(m *sideMessage) bool {
 type sideDelivery struct {
 	pos        string // position of the latest delivery; a redrive changes it
 	positions  []string
-	consumer   *scope     // the consumer of the latest delivery
-	overtaken  *Violation // a later message with its key was delivered while this one was unfinished
-	consumedAt int64      // time of the latest delivery
-	failedAt   int64      // when a consumer failed the latest delivery, or 0
-	ignored    bool       // that failure is a timeout
-	failures   int64      // failures of all copies, including those that the target may have missed
-	counted    int64      // failures at pos that the target has certainly counted
+	consumer   *consumer          // the consumer of the latest delivery
+	overtaken  *finding.Violation // a later message with its key was delivered while this one was unfinished
+	consumedAt int64              // time of the latest delivery
+	failedAt   int64              // when a consumer failed the latest delivery, or 0
+	ignored    bool               // that failure is a timeout
+	failures   int64              // failures of all copies, including those that the target may have missed
+	counted    int64              // failures at pos that the target has certainly counted
 	finished   bool
 	// finishedFrom and finishedAt are the times of the delivery and the FIN of the last finish.
 	finishedFrom, finishedAt int64
@@ -96,10 +117,20 @@ type sideDelivery struct {
 	replays                  int // returns after a finish that a seek explains
 }
 
-// consumer returns the scope of the consumer that an event names.
-func (ch *sideChannel) consumer(e *history.Event) *scope {
+// consumer is one consumer of a channel.
+type consumer struct {
+	changes []int64 // the times at which it joined or left, in order
+}
+
+func (c *consumer) changedBetween(from, to int64) bool {
+	i, _ := slices.BinarySearch(c.changes, from)
+	return i < len(c.changes) && c.changes[i] <= to
+}
+
+// consumer returns the consumer that an event names.
+func (ch *sideChannel) consumer(e *history.Event) *consumer {
 	if ch.consumers[e.Consumer] == nil {
-		ch.consumers[e.Consumer] = &scope{}
+		ch.consumers[e.Consumer] = &consumer{}
 	}
 	return ch.consumers[e.Consumer]
 }
@@ -113,8 +144,8 @@ func (ch *sideChannel) delivery(m *sideMessage) *sideDelivery {
 	return d
 }
 
-// note handles a note about a side topic.
-func (s *legacyTopics) note(e *history.Event) error {
+// Note handles a note about a side topic.
+func (s *Checks) Note(e *history.Event) error {
 	if e.What == history.NoteSideChannel {
 		return s.addChannel(e)
 	}
@@ -146,11 +177,11 @@ func (s *legacyTopics) note(e *history.Event) error {
 	return nil
 }
 
-func (s *legacyTopics) addChannel(e *history.Event) error {
+func (s *Checks) addChannel(e *history.Event) error {
 	ch := &sideChannel{
 		name: e.Channel, settings: map[string]int64{}, requestedAt: e.T - e.Defer, createdAt: e.T,
 		deliveries: map[string]*sideDelivery{}, partitions: map[string]*ownership{},
-		consumers: map[string]*scope{}, reached: map[string]int{},
+		consumers: map[string]*consumer{}, reached: map[string]int{},
 	}
 	for pair := range strings.FieldsSeq(e.Text) {
 		name, text, _ := strings.Cut(pair, "=")
@@ -199,11 +230,12 @@ func (m *sideMessage) record(e *history.Event) {
 
 // channelNote handles a note about a channel. The message is nil if the note names none, or
 // one that was never sent.
-func (s *legacyTopics) channelNote(ch *sideChannel, m *sideMessage, e *history.Event) {
+func (s *Checks) channelNote(ch *sideChannel, m *sideMessage, e *history.Event) {
 	switch e.What {
 	case history.NoteSideJoined, history.NoteSideLeft:
 		ch.changedAt = e.T
-		ch.consumer(e).grant(connectionLost, e.T, e.T)
+		by := ch.consumer(e)
+		by.changes = append(by.changes, e.T)
 		s.owners.left(ch, e)
 	case history.NoteSideRedrive:
 		ch.redriven = true
@@ -222,7 +254,7 @@ func (s *legacyTopics) channelNote(ch *sideChannel, m *sideMessage, e *history.E
 	case history.NoteSideConsumed, history.NoteSideDead:
 		switch {
 		case m == nil:
-			s.conservation.add(newViolation(e, causeSidePhantom, "%s holds the message %q, which was never sent to its topic", ch, e.ID))
+			s.conservation.Add(finding.New(e, model.NeverSent, "%s holds the message %q, which was never sent to its topic", ch, e.ID))
 		case e.What == history.NoteSideDead:
 			s.conservation.dead(ch, m, e)
 			s.spacing.dead(ch, m, e)
@@ -237,7 +269,7 @@ func (s *legacyTopics) channelNote(ch *sideChannel, m *sideMessage, e *history.E
 	}
 }
 
-func (s *legacyTopics) consumed(ch *sideChannel, m *sideMessage, e *history.Event) {
+func (s *Checks) consumed(ch *sideChannel, m *sideMessage, e *history.Event) {
 	d := ch.delivery(m)
 	s.conservation.consumed(ch, d, e)
 	s.spacing.consumed(ch, d, e)
@@ -263,14 +295,4 @@ func (d *sideDelivery) answered(e *history.Event) {
 func sidePartition(pos string) string {
 	partition, _, _ := strings.Cut(pos, ":")
 	return partition
-}
-
-// commitWithin is how long healthy brokers may take to commit a consumer's answer, in ns.
-const commitWithin = 1_000_000_000
-
-// uncommitted returns the causes that may have kept the brokers from committing the answer to
-// a delivery, given the times of both. Call it only when the answer has had an effect, or is
-// old enough.
-func (r *run) uncommitted(consumedAt, answeredAt int64) excuseCause {
-	return r.unrest(consumedAt, answeredAt+commitWithin, anyUnrest)
 }

@@ -3,26 +3,23 @@ package checker
 // This file answers the side topics' questions about all brokers together.
 
 const (
-	// unrestLingers is how long the brokers may still feel a fault that has ended, in ns.
-	unrestLingers = 2_000_000_000
-
-	// anyUnrest is everything that can make the brokers forget an answer or move a partition.
-	anyUnrest = anyDisruption&^tcpBackoff | election | procedure | slowCluster
+	// anyDisturbance is everything that can make the brokers forget an answer or move a partition.
+	anyDisturbance = anyDisruption&^tcpBackoff | election | procedure | slowCluster
 	// anyHoldUp is the part of it under which a broker keeps running but may be slow or cut
 	// off, so that leases expire and a deposed leader goes on delivering.
-	anyHoldUp = anyUnrest &^ (killed | connectionLost | election)
+	anyHoldUp = anyDisturbance &^ (killed | connectionLost | election)
 )
 
-// unrest returns those of the given causes that the brokers may have felt between two times.
-func (r *run) unrest(from, to int64, of excuseCause) excuseCause {
-	return r.onBrokers.any.during(from-unrestLingers, to, of)
+// disturbed returns those of the given causes that the brokers may have felt between two times.
+func (r *run) disturbed(from, to int64, of excuseCause) excuseCause {
+	return r.onBrokers.any.during(from-disturbanceLingers, to, of)
 }
 
 // wrongClock returns the clock faults that may have shortened a wait between two times by the
 // given amount. An earlier fault counts only if another broker or process may have taken over
 // the wait with its own clock.
 func (r *run) wrongClock(from, to, amount int64) excuseCause {
-	found := r.unrest(from, to, clockJump) | r.skewedClock(to, amount).when(r.unrest(from, to, anyUnrest) != 0)
+	found := r.disturbed(from, to, clockJump) | r.skewedClock(to, amount).when(r.disturbed(from, to, anyDisturbance) != 0)
 	if found&clockJump != 0 && !withinAJump(amount) {
 		found &^= clockJump
 	}

@@ -1,8 +1,11 @@
-package checker
+package oldtopics
 
 import (
 	"slices"
 
+	"pestle/checker/internal/finding"
+	"pestle/checker/internal/model"
+	"pestle/checker/internal/phrase"
 	"pestle/history"
 )
 
@@ -21,8 +24,7 @@ const releasedExpiryTopic = "side-expiry"
 // with each message counted once. The target reports only how many messages wait or have
 // expired, so those two are compared by number. Nothing may expire without a time to live.
 type conservation struct {
-	run *run
-	findings
+	check
 	used                  bool
 	all                   []*sideChannel
 	channels, messages    int64
@@ -40,9 +42,9 @@ func (p *conservation) consumed(ch *sideChannel, d *sideDelivery, e *history.Eve
 	switch d.positions = append(d.positions, e.Pos); {
 	case len(d.positions) == 1:
 	case !ch.redriven:
-		p.add(newViolation(e, causeStoredTwice, "%s was delivered on %s from the positions %s and %s, although its publish was idempotent and the channel had no redrive", e.ID, ch, d.pos, e.Pos))
-	case d.finished && e.T > d.finishedAt+commitWithin && !p.excuse(p.run.uncommitted(d.finishedFrom, d.finishedAt)):
-		p.add(newViolation(e, causeStoredTwice, "%s was finished on %s at %s, but a redrive delivered another copy from position %s", e.ID, ch, p.run.at(d.finishedAt), e.Pos))
+		p.Add(finding.New(e, model.StoredTwice, "%s was delivered on %s from the positions %s and %s, although its publish was idempotent and the channel had no redrive", e.ID, ch, d.pos, e.Pos))
+	case d.finished && e.T > d.finishedAt+commitWithin && !p.Excuse(p.run.uncommitted(d.finishedFrom, d.finishedAt)):
+		p.Add(finding.New(e, model.StoredTwice, "%s was finished on %s at %s, but a redrive delivered another copy from position %s", e.ID, ch, p.run.At(d.finishedAt), e.Pos))
 	default:
 		p.redriven++
 	}
@@ -51,31 +53,31 @@ func (p *conservation) consumed(ch *sideChannel, d *sideDelivery, e *history.Eve
 // checkRedelivery checks that a message whose latest delivery was finished does not come back
 // from the same position, except once for each seek.
 func (p *conservation) checkRedelivery(ch *sideChannel, d *sideDelivery, e *history.Event) {
-	if !d.finished || d.finishedFrom != d.consumedAt || e.Pos != d.pos || e.T < d.finishedAt+settleTime {
+	if !d.finished || d.finishedFrom != d.consumedAt || e.Pos != d.pos || e.T < d.finishedAt+finding.SettleTime {
 		return
 	}
 	if d.replays < ch.seeks {
 		d.replays++
 		return
 	}
-	if ch.seeks > 0 && (ch.soughtAt < ch.requestedSeek || p.run.unrest(ch.seekingAt, ch.soughtAt, anyUnrest) != 0) {
+	if ch.seeks > 0 && (ch.soughtAt < ch.requestedSeek || p.run.Disturbed(ch.seekingAt, ch.soughtAt, p.run.Disturbance) != 0) {
 		return // The request may have been repeated, and executed more than once.
 	}
 	timeout := ch.settings[history.SettingMsgTimeout]
 	// Once the FIN is committed, only damaged data or a recent failover can bring the message back.
-	excused := p.run.unrest(d.consumedAt, d.finishedAt+settleTime, anyUnrest|tcpBackoff) | p.run.unrest(d.consumedAt, e.T, dataDamaged) |
-		p.run.unrest(max(d.consumedAt, e.T-settleWithin), e.T, gone|lost|election|procedure) | d.consumer.during(d.consumedAt, d.finishedAt+settleTime, lost) |
-		messageTimeout.when(d.finishedAt >= p.run.earliestTimeout(d.consumedAt, timeout)) | staleDelivery.when(d.failedAt != 0)
-	p.addUnless(excused, newViolation(e, causeFinishedReturned, "%s was finished on %s at %s, but was delivered again from position %s at %s, without a seek", e.ID, ch, p.run.at(d.finishedAt), e.Pos, p.run.at(e.T)))
+	excused := p.run.Disturbed(d.consumedAt, d.finishedAt+finding.SettleTime, p.run.Disturbance|p.run.TCPBackoff) | p.run.Disturbed(d.consumedAt, e.T, p.run.DataDamaged) |
+		p.run.Disturbed(max(d.consumedAt, e.T-settleWithin), e.T, p.run.Failover) | p.run.reconnected(d.consumer, d.consumedAt, d.finishedAt+finding.SettleTime) |
+		p.run.MessageTimeout.When(d.finishedAt >= p.run.EarliestTimeout(d.consumedAt, timeout)) | p.run.StaleDelivery.When(d.failedAt != 0)
+	p.addUnless(excused, finding.New(e, model.FinishedReturned, "%s was finished on %s at %s, but was delivered again from position %s at %s, without a seek", e.ID, ch, p.run.At(d.finishedAt), e.Pos, p.run.At(e.T)))
 }
 
 func (p *conservation) dead(ch *sideChannel, m *sideMessage, e *history.Event) {
 	d := ch.delivery(m)
 	switch {
 	case d.dead:
-		p.add(newViolation(e, causeCountedTwice, "the dead-letter topic holds %s from %s twice", e.ID, ch))
-	case d.finished && !p.excuse(p.run.uncommitted(d.finishedFrom, d.finishedAt)):
-		p.add(newViolation(e, causeCountedTwice, "%s was finished on %s at %s, but is also a dead letter", e.ID, ch, p.run.at(d.finishedAt)))
+		p.Add(finding.New(e, model.CountedTwice, "the dead-letter topic holds %s from %s twice", e.ID, ch))
+	case d.finished && !p.Excuse(p.run.uncommitted(d.finishedFrom, d.finishedAt)):
+		p.Add(finding.New(e, model.CountedTwice, "%s was finished on %s at %s, but is also a dead letter", e.ID, ch, p.run.At(d.finishedAt)))
 	}
 	d.dead = true
 	p.deadLetters++
@@ -98,10 +100,10 @@ func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sid
 	p.messages += int64(accounted + len(open))
 	switch {
 	case e.Size == 0 || e.Defer < settleWithin:
-	case p.excuse(p.slowToSettle(e)):
-		p.doubt = ch.String() + " still had unfinished messages at the end, but the brokers or the harness were running slowly; use a less loaded machine"
+	case p.Excuse(p.slowToSettle(e)):
+		p.Doubt(ch.String() + " still had unfinished messages at the end, but the brokers or the harness were running slowly; use a less loaded machine")
 	default:
-		p.add(newViolation(e, causeNeverSettled, "%s still had %s %s after the last publish and fault", ch, count(int64(e.Size), "unfinished message", "unfinished messages"), duration(e.Defer)))
+		p.Add(finding.New(e, model.NeverSettled, "%s still had %s %s after the last publish and fault", ch, phrase.Count(int64(e.Size), "unfinished message", "unfinished messages"), phrase.Duration(e.Defer)))
 	}
 	explained := e.Size
 	expires := ch.settings[history.SettingTTL] > 0 || ch.topic.name == releasedExpiryTopic
@@ -114,10 +116,10 @@ func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sid
 			missed = append(missed, m)
 			continue
 		}
-		v := newViolation(e, causeUnaccounted, "%s was acked at %s, but is neither finished nor dead on %s; there are %d such messages, and the target counts %d as waiting and %d as expired",
-			m.id, p.run.at(m.ackedAt), ch, len(open), e.Size, e.Held)
+		v := finding.New(e, model.Unaccounted, "%s was acked at %s, but is neither finished nor dead on %s; there are %d such messages, and the target counts %d as waiting and %d as expired",
+			m.id, p.run.At(m.ackedAt), ch, len(open), e.Size, e.Held)
 		v.ID = m.id
-		p.add(v)
+		p.Add(v)
 	}
 	return missed
 }
@@ -128,40 +130,43 @@ func (p *conservation) checkExpired(ch *sideChannel, expires bool, e *history.Ev
 	if e.Held == 0 || expires && (ch.seeks > 0 || ch.redriven) {
 		return
 	}
-	unfinished, unsure, by := 0, 0, excuseCause(0)
+	unfinished, unsure, by := 0, 0, finding.Excuse(0)
 	for _, m := range ch.topic.messages {
 		d := ch.deliveries[m.id]
 		if d == nil || !d.finished {
 			unfinished++
 			continue
 		}
-		undone := p.run.uncommitted(d.finishedFrom, d.finishedAt) | p.run.unrest(d.finishedFrom, e.T, dataDamaged) | d.consumer.during(d.finishedFrom, d.finishedAt+settleTime, lost) |
-			messageTimeout.when(d.finishedAt >= p.run.earliestTimeout(d.finishedFrom, ch.settings[history.SettingMsgTimeout])) | staleDelivery.when(d.failedAt != 0 || d.finishedFrom != d.consumedAt)
+		undone := p.run.uncommitted(d.finishedFrom, d.finishedAt) | p.run.Disturbed(d.finishedFrom, e.T, p.run.DataDamaged) | p.run.reconnected(d.consumer, d.finishedFrom, d.finishedAt+finding.SettleTime) |
+			p.run.MessageTimeout.When(d.finishedAt >= p.run.EarliestTimeout(d.finishedFrom, ch.settings[history.SettingMsgTimeout])) | p.run.StaleDelivery.When(d.failedAt != 0 || d.finishedFrom != d.consumedAt)
 		if expires && undone != 0 {
 			unsure, by = unsure+1, by|undone
 		}
 	}
 	if e.Held > unfinished {
-		p.addUnless(by.when(e.Held <= unfinished+unsure), newViolation(e, causeCountedTwice,
-			"the target counts %s of %s as expired, but all except %d were finished", count(e.Held, "message", "messages"), ch, unfinished))
+		p.addUnless(by.When(e.Held <= unfinished+unsure), finding.New(e, model.CountedTwice,
+			"the target counts %s of %s as expired, but all except %d were finished", phrase.Count(e.Held, "message", "messages"), ch, unfinished))
 	}
 }
 
 // slowToSettle returns the causes that left a channel too little time to settle before the
 // count e.
-func (p *conservation) slowToSettle(e *history.Event) excuseCause {
-	due, by := p.run.due(deadline{from: e.T - min(e.Defer, e.T), allowed: settleWithin, on: &p.run.onBrokers.any, ignores: slowStart})
-	return p.run.unrest(e.T-settleWithin, e.T, slowCluster) | by.when(due > e.T)
+func (p *conservation) slowToSettle(e *history.Event) finding.Excuse {
+	due, by := p.run.Due(e.T-min(e.Defer, e.T), settleWithin)
+	return p.run.Disturbed(e.T-settleWithin, e.T, p.run.SlowCluster) | by.When(due > e.T)
 }
 
-func (p *conservation) result() rawResult {
-	j := p.run.sideResult(&p.findings, counts{
-		"messages-accounted": p.messages, "channels-counted": p.channels, "dead-letters": p.deadLetters, "messages-redriven": p.redriven, "messages-expired": p.expired,
-	}, p.used, p.messages, "side topic", "the messages of the side topics were not counted at the end of the run")
+func (p *conservation) evidence() Evidence {
+	e := Evidence{
+		Exposure: map[string]int64{
+			"messages-accounted": p.messages, "channels-counted": p.channels, "dead-letters": p.deadLetters, "messages-redriven": p.redriven, "messages-expired": p.expired,
+		},
+		Checked: p.messages, Used: p.used, Feature: "side topic", Missing: notCounted,
+	}
 	for _, ch := range p.all {
 		if p.channels > 0 && !ch.counted && slices.ContainsFunc(ch.topic.messages, ch.owes) {
-			j.missing = append(j.missing, "the messages of "+ch.String()+" were not counted at the end of the run")
+			e.Gaps = append(e.Gaps, "the messages of "+ch.String()+" were not counted at the end of the run")
 		}
 	}
-	return j
+	return e
 }

@@ -1,6 +1,11 @@
-package checker
+package oldtopics
 
-import "pestle/history"
+import (
+	"pestle/checker/internal/finding"
+	"pestle/checker/internal/model"
+	"pestle/checker/internal/phrase"
+	"pestle/history"
+)
 
 // lastTimeoutWithin is how long after a message's last known delivery further deliveries
 // may time out without reaching a consumer, in ns.
@@ -13,8 +18,7 @@ const lastTimeoutWithin = 10_000_000_000
 // therefore counts only if the brokers and the consumer's connection were undisturbed from the
 // delivery until shortly after the failure. From then on, no fault but a wrong clock excuses an early retry.
 type retrySpacing struct {
-	run *run
-	findings
+	check
 	used                         bool
 	retries, exempt, deadLetters int64
 }
@@ -35,28 +39,28 @@ func (p *retrySpacing) consumed(ch *sideChannel, d *sideDelivery, e *history.Eve
 	}
 	failedAt, earliest := d.failedAt, d.failedAt
 	if timeout := ch.settings[history.SettingMsgTimeout]; d.ignored {
-		failedAt, earliest = failedAt+timeout, max(earliest, p.run.earliestTimeout(d.consumedAt, timeout))
+		failedAt, earliest = failedAt+timeout, max(earliest, p.run.EarliestTimeout(d.consumedAt, timeout))
 	}
 	number := d.counted + 1
 	wait, tooOften := ch.backoff(number), most > 0 && number >= most
-	early := earliest + wait - dueGrain - e.T
+	early := earliest + wait - finding.DueGrain - e.T
 	consumer, consumedAt := d.consumer, d.consumedAt
-	forgotten := func() excuseCause {
-		return p.run.uncommitted(consumedAt, failedAt) | consumer.during(consumedAt, failedAt+failoverLag, lost)
+	forgotten := func() finding.Excuse {
+		return p.run.uncommitted(consumedAt, failedAt) | p.run.reconnected(consumer, consumedAt, failedAt+finding.FailoverLag)
 	}
 	if by := forgotten(); by != 0 {
 		p.exempt++
-		p.excuse(by.when(tooOften || early > 0))
+		p.Excuse(by.When(tooOften || early > 0))
 		return
 	}
 	p.retries++
 	switch { // The excuse of an anomaly may still be recorded, so its failure is not counted.
 	case tooOften:
-		p.run.suspect(&p.findings, noticeLag, newViolation(e, causeRetriedTooOften,
-			"%s was delivered on %s at %s after it had failed %d times, although max_attempts is %d", e.ID, ch, p.run.at(e.T), number, most), forgotten)
-	case early > 0 && !p.excuse(p.run.wrongClock(consumedAt, e.T, early)):
-		p.run.suspect(&p.findings, noticeLag, newViolation(e, causeRetriedEarly,
-			"%s was delivered on %s at %s, %s too early after its failure number %d; the backoff is at least %s", e.ID, ch, p.run.at(e.T), duration(early+dueGrain), number, duration(wait)), forgotten)
+		p.Suspect(finding.New(e, model.RetriedTooOften,
+			"%s was delivered on %s at %s after it had failed %d times, although max_attempts is %d", e.ID, ch, p.run.At(e.T), number, most), forgotten)
+	case early > 0 && !p.Excuse(p.run.WrongClock(consumedAt, e.T, early)):
+		p.Suspect(finding.New(e, model.RetriedEarly,
+			"%s was delivered on %s at %s, %s too early after its failure number %d; the backoff is at least %s", e.ID, ch, p.run.At(e.T), phrase.Duration(early+finding.DueGrain), number, phrase.Duration(wait)), forgotten)
 	default:
 		d.counted++
 	}
@@ -82,16 +86,17 @@ func (p *retrySpacing) dead(ch *sideChannel, m *sideMessage, e *history.Event) {
 	}
 	p.deadLetters++
 	// Deliveries time out unseen only if a slow broker or disk, or a drift, lasts long enough.
-	const slow = processStalled | slowDisk | clockDrift
-	long := p.run.lasted(m.sentAt-unrestLingers, until, ch.settings[history.SettingMsgTimeout]/2, slow, &p.run.onBrokers.any)
+	slow := p.run.SlowBroker
+	long := p.run.Lasted(m.sentAt-finding.DisturbanceLingers, until, ch.settings[history.SettingMsgTimeout]/2, slow)
 	if most := ch.settings[history.SettingMaxAttempts]; most == 0 || d.failures < most {
-		p.addUnless(p.run.unrest(m.sentAt, until, anyHoldUp&^slow|slow.when(long)), newViolation(e, causeDeadTooSoon, "%s became a dead letter of %s after %s, although max_attempts is %d", e.ID, ch, count(d.failures, "failure", "failures"), most))
+		p.addUnless(p.run.Disturbed(m.sentAt, until, p.run.HoldUp&^slow|slow.When(long)), finding.New(e, model.DeadTooSoon, "%s became a dead letter of %s after %s, although max_attempts is %d", e.ID, ch, phrase.Count(d.failures, "failure", "failures"), most))
 	}
 }
 
-func (p *retrySpacing) result() rawResult {
-	j := p.run.sideResult(&p.findings, counts{"retries-checked": p.retries, "dead-letters": p.deadLetters, "retries-exempt": p.exempt},
-		p.used, p.retries, "channel with a retry policy", "no failed message was delivered again unaffected by faults")
-	j.checked = p.retries + p.exempt + p.deadLetters - j.findings.excused.total()
-	return j
+func (p *retrySpacing) evidence() Evidence {
+	return Evidence{
+		Exposure: map[string]int64{"retries-checked": p.retries, "dead-letters": p.deadLetters, "retries-exempt": p.exempt},
+		Checked:  p.retries, WithExcused: p.retries + p.exempt + p.deadLetters, Used: p.used, Feature: "channel with a retry policy",
+		Missing: "no failed message was delivered again unaffected by faults",
+	}
 }

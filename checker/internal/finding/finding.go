@@ -1,0 +1,36 @@
+// Package finding has the terms that the checker shares with the checks in packages of their own:
+// violations, excuses and the margins of time. It holds only plain data.
+package finding
+
+import (
+	"fmt"
+
+	"pestle/history"
+)
+
+// Violation has the fields of checker.Violation, which documents them. Either converts to the other.
+type Violation struct {
+	ID, Channel, Pos        string
+	T                       int64
+	Cause, Code, Detail     string
+	Trial, Headline, Effect string
+	Topic, Shared           string
+	FaultClass              string
+}
+
+// New returns a violation that the event e proves. The code names its cause. The text and args are
+// formatted as by fmt.Sprintf to give its Detail.
+func New[Code ~string](e *history.Event, code Code, text string, args ...any) Violation {
+	return Violation{ID: e.ID, Channel: e.Channel, Pos: e.Pos, T: e.T, Code: string(code), Detail: fmt.Sprintf(text, args...)}
+}
+
+// Excuse is a set of the checker's causes of excuses. 0 is the empty set.
+type Excuse uint64
+
+// When returns x if the condition holds, and the empty set otherwise.
+func (x Excuse) When(condition bool) Excuse {
+	if condition {
+		return x
+	}
+	return 0
+}
