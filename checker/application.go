@@ -1,317 +1,163 @@
 package checker
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
+	"strings"
 
-	"pestle/faults"
-	"pestle/history"
-	"pestle/internal/appnote"
+	"pestle/checker/internal/finding"
+	"pestle/checker/internal/services"
 )
 
-// application is what the history says about an application under test: its promises, its
-// inputs and their effects. The properties about an application share it.
-//
-// An effect may be repeated or disappear until the run ends, so each input is kept until then.
+// This file connects the checks of a service to the properties and the excuses.
+
+// application holds those checks and the state of their deadlines.
 type application struct {
-	declared bool
-	kinds    []*effectKind // The effects that each input must have.
-	keys     uint64        // Number of keys; 0 if order is not promised.
-	scope                  // Excuses of the instances.
-	promises promises
-
-	byID    map[string]*input
-	inputs  []*input // In the order of their first sends.
-	refusal string   // Why a send was last refused, or had no outcome.
-	newest  *input   // The input that was acked last.
-
-	effects      int64 // Number of effects, apart from those of an input that still lacked another.
-	started      int64 // When the first instance was started.
-	startup      int64 // Time from then to the first effect.
-	restarted    int64 // When an instance was last restarted; 0 if none was.
-	lastEffectAt int64 // When the latest of those was found.
-	lastNewAt    int64 // When an input last had its first effect.
-	trials       trialLog
-
-	traced bool // The tracer has seen an instance handle an input.
-	blind  bool // The tracer misses some of that.
-
-	repeatsHidden string // Why the listing cannot show a repeat, or "".
-
-	waitedInRealTime bool // A wait with a deadline could not skip time.
-
-	finalAt        int64  // When the effects were read for the last time; 0 if they were not.
-	backlog        int    // Messages that the brokers still held at that time.
-	listed         int    // Those of them that application.pending listed.
-	noBacklog      bool   // The brokers could not say how many messages they held.
-	steady         int64  // For how long the effects and the backlog had not changed by then; 0 if that is unknown.
-	earlierBacklog *int   // The backlog before the malformed inputs; nil if it is unknown.
-	unreadable     string // Why the effects could not be read at the end.
-
-	lost     noLostEffects
-	repeated noRepeatedEffects
-	phantoms noPhantomEffects
-	order    effectOrder
-	progress applicationProgress
-
-	invariant applicationInvariant
+	checks    *services.Checks
+	deadlines serviceDeadlines
 }
 
-// input is one message of the workload, as an input of the application.
-type input struct {
-	id              string
-	counter         uint64
-	sentAt, ackedAt int64         // ackedAt is 0 if no send was acked.
-	firstAt         int64         // When it first had all its effects; 0 if it never had.
-	effects         []effectTally // One for each of the application's kinds.
-	handler         string        // The instance that first read it or named it in its log, if any did.
-	handledAt       int64
-	touches         []int64  // When instances were seen with it.
-	kept            *keeping // Where it is if it has no effect; nil if that is unknown.
-	closure         closure
-	deadAt          int64 // Since when it has been seen among failed work; 0 if it has not.
-	copies          int32 // Sends that were neither refused nor acked as duplicates.
-	delivered       bool  // One of Pestle's own consumers received it.
-	doubled         bool  // Its producer sent it twice on purpose.
+func (a *application) start(r *run) {
+	cfg := services.Config{
+		Recovery:            r.cfg.Recovery,
+		MsgTimeout:          r.cfg.MsgTimeout,
+		HasConsumers:        len(r.cfg.Streams) > 0,
+		HiddenRetries:       r.cfg.HiddenRetries,
+		KeepsOrder:          r.cfg.Order != OrderNone,
+		ReordersAfterFaults: r.cfg.Order == OrderUndisturbed,
+		Causes: services.Causes{
+			Gone:           finding.Excuse(gone),
+			Redelivery:     finding.Excuse(causesRedelivery),
+			Backlog:        finding.Excuse(backlog),
+			LatePublish:    finding.Excuse(latePublish),
+			MalformedInput: finding.Excuse(malformedInput),
+			NotPromised:    finding.Excuse(notPromised),
+			StaleDelivery:  finding.Excuse(staleDelivery),
+		},
+	}
+	a.deadlines.run = r
+	a.checks = services.New(cfg, serviceRun{r}, &a.deadlines)
 }
 
-// keeping is the evidence of where an input is.
-type keeping struct {
-	as     appnote.Keeping
-	clause string // Such as: it is in the list "jobs" of Redis.
-	listed bool   // The evidence is application.pending.
-}
-
-// observe passes an event to the properties about effects.
-func (a *application) observe(r *run, e *history.Event) error {
-	note := e.AppNote()
-	if declared, ok := note.(appnote.Declared); ok {
-		return a.declare(declared)
+// applicationRows returns the properties of a service.
+func (c *Checker) applicationRows() []propertyRow {
+	row := func(result func(*services.Checks) services.Result, d declaration) propertyRow {
+		return propertyRow{&c.run, func() rawResult { return c.applicationResult(result(c.application.checks)) }, d}
 	}
-	if !a.declared {
-		if _, ok := note.(appnote.Effect); ok {
-			return fmt.Errorf("an effect must follow the note %q", history.NoteApplication)
-		}
-		return nil
-	}
-	if err := a.observeEffects(e, note); err != nil {
-		return err
-	}
-	in := a.byID[e.ID]
-	if e.Ev == history.Ack && e.What == history.AckDuplicate && in != nil && in.copies > 1 && !r.cfg.HiddenRetries {
-		in.copies--
-	}
-	switch {
-	case e.Ev == history.Note:
-		a.note(e, note)
-		a.lost.noteClosing(a, e.T, note)
-		a.trials.note(e.T, note)
-		a.progress.note(a, e.T, note)
-		a.invariant.note(e.T, note)
-	case e.Ev == history.Phase && e.What == history.PhaseHeal:
-		a.trials.end(e.T)
-	case e.Ev == history.Fault:
-		a.trials.fault(e)
-		if role, _ := faults.RoleOf(e.Target); role == faults.Application {
-			a.progress.closeWindow()
-		}
-	case e.Ev == history.Attempt:
-		if in == nil {
-			_, counter := r.sender(e.ID)
-			in = &input{id: e.ID, counter: counter, sentAt: e.T, effects: a.newTallies()}
-			a.byID[e.ID], a.inputs = in, append(a.inputs, in)
-		}
-		in.copies++
-	case in == nil:
-	case e.Ev == history.Fail:
-		in.copies--
-		a.refusal = e.Text
-	case e.Ev == history.Unknown:
-		a.refusal = e.Text
-		in.doubled = in.doubled || e.Text == history.NotWaitedFor
-	case e.Ev == history.Consume:
-		in.delivered = true
-		a.progress.check.delivered(in, e.T)
-	case e.Ev == history.Ack && in.ackedAt == 0:
-		in.ackedAt, a.newest = e.T, in
-		a.progress.acked(in)
-	}
-	return nil
-}
-
-func (a *application) declare(n appnote.Declared) error {
-	if err := checkGuarantee(n.Guarantee); err != nil {
-		return err
-	}
-	a.declared = true
-	a.promises.declare(n)
-	a.progress.workedAt = map[string]int64{}
-	a.kinds = []*effectKind{{guarantee: n.Guarantee, output: n.OutputTopic}}
-	a.keys = uint64(n.OrderedKeys)
-	a.byID, a.order.latest = map[string]*input{}, map[effectLane]*input{}
-	return nil
-}
-
-// note takes in a note, and the line that stores it.
-func (a *application) note(e *history.Event, note appnote.Note) {
-	switch n := note.(type) {
-	case appnote.Started:
-		a.started = cmp.Or(a.started, e.T)
-		if n.Life > 1 {
-			a.restarted = e.T
-		}
-	case appnote.Logged:
-		a.handled(e.T, n.Instance, n.Input)
-	case appnote.Handled:
-		a.traced = true
-		a.handled(e.T, n.Instance, n.Input)
-	case appnote.Untraced:
-		a.blind = true
-	case appnote.Step:
-		a.blind = a.blind || n.ByPosition
-	case appnote.Promised:
-		a.promises.state(n)
-	case appnote.SetAside:
-		clause := fmt.Sprintf("%s wrote the word %.40q to %s after it had last read the input", n.Instance, n.Sample, n.Where)
-		a.keep(n.Input, keeping{as: appnote.Failed, clause: clause})
-	case appnote.Caveat:
-		if n.Kind == appnote.RepeatsHidden {
-			a.repeatsHidden = n.Text
-		}
-	case appnote.Backlog:
-		a.earlierBacklog = &n.Messages
-	case appnote.Located:
-		a.keep(n.Input, located(n))
-	case appnote.Clock:
-		a.coarseJumps = n.Skipped > 0 && n.Stopped == "" && !a.waitedInRealTime
-	case appnote.WaitCut:
-		if n.Wait == appnote.RecoveryWait || n.Wait == appnote.DrainWait {
-			a.waitedInRealTime = true
-			a.coarseJumps = false
-		}
-	case appnote.Starved:
-		a.grant(cpuStarved, e.T-min(n.For, e.T), e.T)
-	case appnote.EffectsRead:
-		a.progress.read(a, e.T-n.Took)
-	case appnote.EffectsFinal:
-		a.finalAt = e.T
-		a.backlog = n.Backlog
-		a.listed = n.Listed
-		a.noBacklog = n.BacklogUnknown
-		a.steady = n.SteadyFor
-	case appnote.EffectsUnknown:
-		a.unreadable = n.Why
+	return []propertyRow{
+		row((*services.Checks).LostEffects, declareNoLostEffects()),
+		row((*services.Checks).RepeatedEffects, declareNoRepeatedEffects()),
+		row((*services.Checks).PhantomEffects, declareNoPhantomEffects()),
+		row((*services.Checks).EffectOrder, declareEffectOrder()),
+		{&c.run, c.applicationProgress, declareApplicationProgress()},
+		row((*services.Checks).Invariant, declareApplicationInvariant()),
 	}
 }
 
-// handled records that an instance is seen with an input.
-func (a *application) handled(at int64, instance, id string) {
-	in := a.byID[id]
-	if in == nil {
-		return
+func (c *Checker) applicationResult(r services.Result) rawResult {
+	j := rawResult{exposure: r.Exposure, checked: r.Checked, missing: r.Missing, uncheckable: r.Uncheckable, anomalies: r.Anomalies}
+	j.findings.doubt = r.Doubt
+	for _, v := range r.Violations {
+		j.findings.add(Violation(v))
 	}
-	in.touches = append(in.touches, at)
-	if in.handler == "" {
-		in.handler = instance
-		in.handledAt = at
+	for _, by := range r.Excused {
+		j.findings.excuse(excuseCause(by))
 	}
-}
-
-func located(n appnote.Located) keeping {
-	if n.As == appnote.Recorded {
-		return keeping{as: n.As, clause: "only a record of it remains, in " + n.Where}
-	}
-	if n.As == appnote.Unread {
-		return keeping{as: n.As, clause: "it may be in " + n.Where + ", which Pestle cannot read"}
-	}
-	return keeping{as: n.As, clause: "it is in " + n.Where, listed: n.Where == appnote.PendingList}
-}
-
-// keep records where an input is. A queue counts for more than a list of failed jobs, which may name the
-// input because of an earlier try, and that list for more than a record.
-func (a *application) keep(id string, k keeping) {
-	weights := []appnote.Keeping{appnote.Recorded, appnote.Unread, appnote.Failed, appnote.Queued}
-	in := a.byID[id]
-	if in != nil && slices.Index(weights, k.as) >= slices.Index(weights, in.keptAs()) {
-		in.kept = &k
-	}
-}
-
-// seenAt returns when an instance was last seen with an acked input, or else when it was acked.
-func (in *input) seenAt() int64 {
-	if len(in.touches) == 0 {
-		return in.ackedAt
-	}
-	return max(in.ackedAt, in.touches[len(in.touches)-1])
-}
-
-// keptAs returns how a queue or store keeps the input, or "" if that is unknown.
-func (in *input) keptAs() appnote.Keeping {
-	if in.kept == nil {
-		return ""
-	}
-	return in.kept.as
-}
-
-// backlogOf returns how many of the messages that the brokers held at the end may be of a class's inputs.
-// A malformed input may stay there, and keep the later ones waiting.
-func (a *application) backlogOf(class appnote.Class) int {
-	if a.earlierBacklog != nil && class != appnote.BadInput {
-		return min(a.backlog, *a.earlierBacklog)
-	}
-	return a.backlog
-}
-
-// looksStopped reports whether the application's newest inputs have no effect, which a single
-// lost input does not explain.
-func (a *application) looksStopped() bool {
-	const several = 3
-	waiting := 0
-	for _, in := range slices.Backward(a.inputs) {
-		if in.firstAt > 0 {
-			break
-		} else if in.ackedAt > 0 {
-			waiting++
-		}
-	}
-	return a.effects > 0 && (waiting >= several || waiting > 0 && a.backlog > 0)
-}
-
-// withoutEffectSoFar returns a clause, with its comma, about the acked inputs that a later one has
-// overtaken. It returns "" if there are none.
-func (a *application) withoutEffectSoFar() string {
-	var waiting, overtaken []*input
-	for _, in := range a.inputs {
-		switch {
-		case in.hasEffects():
-			overtaken = waiting
-		case in.ackedAt > 0:
-			waiting = append(waiting, in)
-		}
-	}
-	if len(overtaken) == 0 {
-		return ""
-	}
-	return ", when " + count(len(overtaken), "acked input", "acked inputs") + " had no effect although later ones had, such as " + overtaken[0].id
-}
-
-// effectsResult completes the result of a property about effects. unpromised is the reason why
-// the application does not promise the property, or "".
-func (r *run) effectsResult(a *application, j rawResult, unpromised string) rawResult {
-	switch {
-	case !a.declared:
-		r.markUncheckable(&j, "the plan has no application")
-	case unpromised != "":
-		j.uncheckable = unpromised
-	case a.unreadable != "":
-		j.missing = []string{"the effects could not be read: " + a.unreadable}
-	case a.effects == 0:
-		j.missing = []string{a.whyNoEffect()}
-	case a.finalAt == 0:
-		j.missing = []string{"the run ended before the effects were read for the last time" + a.withoutEffectSoFar()}
-	case r.faults.effective == 0 && len(a.trials.list) == 0:
-		j.missing = append(j.missing, "no fault took effect")
+	if !c.application.checks.Declared() {
+		c.run.markUncheckable(&j, "the plan has no application")
 	}
 	return j
+}
+
+// applicationProgress returns the result of application-progress, with its bounds and their extensions.
+func (c *Checker) applicationProgress() rawResult {
+	checks := c.application.checks
+	j := c.applicationResult(checks.Progress())
+	judged := c.run.conclude(&c.application.deadlines.found)
+	j.findings.extended = judged.extended
+	j.findings.longestExtension = judged.longestExtension
+	if checks.Declared() {
+		j.bounds = Bounds{boundRecovery: c.cfg.Recovery, boundSlowStart: finding.RestartAllowance(checks.Startup())}
+	}
+	return j
+}
+
+// IsCrashLoop reports whether the violation is about a process of an application that keeps exiting.
+func (v Violation) IsCrashLoop() bool { return strings.Contains(v.Headline, services.InCrashLoop) }
+
+// serviceRun implements services.Run.
+type serviceRun struct{ run *run }
+
+func (s serviceRun) State() services.State {
+	return services.State{
+		Now:            s.run.now,
+		LostLines:      s.run.lostLines > 0,
+		Faulted:        s.run.faults.effective > 0,
+		LastFaultEnded: s.run.faults.lastEnded,
+		Quiet:          s.run.quiet.open,
+		QuietSince:     s.run.quiet.start,
+	}
+}
+
+func (s serviceRun) RecentFaults() (list []services.Fault) {
+	for _, f := range s.run.faults.recent {
+		list = append(list, services.Fault{Kind: string(f.kind), Target: f.target, Began: f.began})
+	}
+	return list
+}
+
+func (s serviceRun) OnBrokers(from, to int64, of finding.Excuse) finding.Excuse {
+	return finding.Excuse(s.run.onBrokers.during(anyBroker, from, to, excuseCause(of)))
+}
+
+func (s serviceRun) Deduplicates(id string) bool { return s.run.deduplicates(id) }
+
+func (s serviceRun) Counter(id string) uint64 {
+	_, counter := s.run.sender(id)
+	return counter
+}
+
+func (serviceRun) Partition(pos string) string { return partitionOf(pos) }
+
+func (s serviceRun) At(t int64) string { return s.run.at(t) }
+
+// serviceDeadlines implements services.Deadlines.
+type serviceDeadlines struct {
+	run       *run
+	instances scope    // The excuses of the service's instances.
+	found     findings // The missed and the extended deadlines of MetAt.
+}
+
+func (s *serviceDeadlines) deadline(d services.Deadline) deadline {
+	return deadline{from: d.From, allowed: d.Allowed, slack: d.Slack, on: &s.instances, ignores: slowStart.when(d.IgnoresSlowStart)}
+}
+
+func (s *serviceDeadlines) Starved(from, to int64) { s.instances.grant(cpuStarved, from, to) }
+
+func (s *serviceDeadlines) SetCoarseJumps(coarse bool) { s.instances.coarseJumps = coarse }
+
+func (s *serviceDeadlines) Timeout(from int64) services.Deadline {
+	d := s.run.timeout(from, &s.instances)
+	return services.Deadline{From: d.from, Allowed: d.allowed, IgnoresSlowStart: d.ignores&slowStart != 0}
+}
+
+func (s *serviceDeadlines) BrokersSlack(from int64) int64 {
+	d := s.run.progressBy(from)
+	due, _ := s.run.due(d)
+	return due - d.plain()
+}
+
+func (s *serviceDeadlines) Passed(d services.Deadline, t int64) bool {
+	return s.run.passed(s.deadline(d), t)
+}
+
+func (s *serviceDeadlines) MetAt(d services.Deadline, t int64, violation func(due int64) finding.Violation) {
+	s.run.metAt(&s.found, s.deadline(d), t, func(due int64) Violation { return Violation(violation(due)) })
+}
+
+func (s *serviceDeadlines) Missed() (list []finding.Violation) {
+	judged := s.run.conclude(&s.found)
+	for _, v := range slices.Concat(judged.list, judged.unlisted) {
+		list = append(list, finding.Violation(v))
+	}
+	return list
 }

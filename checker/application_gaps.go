@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/internal/appnote"
+	"pestle/checker/internal/services"
 )
 
 // This file keeps a run from passing if one of its application's promises lacks evidence.
@@ -20,9 +20,9 @@ const (
 // too. Unless all is set, only a hidden repeat counts. In a failed run, a cell without a known reason is
 // left alone, because the violation may be that reason. The invariant's cells always count, or a waiver for
 // one breach would cover the faults that it has hidden.
-func (a *application) markGaps(v *Verdict, all, failed bool) {
-	mark := func(c *Cell, class appnote.Class, slug string) {
-		gap, why := a.gapOf(class, slug)
+func markGaps(v *Verdict, classes []services.ClassEvidence, all, failed bool) {
+	mark := func(c *Cell, class services.ClassEvidence, slug string) {
+		gap, why := gapOf(class, slug)
 		applies := gap == GapRepeatsHidden || slug == ApplicationInvariant || all && (gap != GapUnproven || !failed)
 		if !c.Promised || c.Status != CellInconclusive || !applies {
 			return
@@ -36,7 +36,7 @@ func (a *application) markGaps(v *Verdict, all, failed bool) {
 	}
 	for i := range v.Classes {
 		row := &v.Classes[i]
-		class := appnote.Class(row.Class)
+		class := classes[i]
 		mark(&row.NoLoss, class, NoLostEffects)
 		mark(&row.NoRepeat, class, NoRepeatedEffects)
 		mark(&row.Recovery, class, ApplicationProgress)
@@ -47,19 +47,14 @@ func (a *application) markGaps(v *Verdict, all, failed bool) {
 }
 
 // gapOf returns the gap that leaves a property open for a class, and a clause about it.
-func (a *application) gapOf(class appnote.Class, slug string) (gap, why string) {
+func gapOf(e services.ClassEvidence, slug string) (gap, why string) {
 	switch {
-	case slug == NoRepeatedEffects && a.repeatsHidden != "":
-		return GapRepeatsHidden, strings.TrimSuffix(a.repeatsHidden, ".")
-	case slug == ApplicationInvariant && len(a.invariant.breaches) > 0:
-		return GapUnproven, a.invariant.gap(class)
-	case slug == ApplicationProgress && a.wasCutShort(class):
-		return GapLongWaits, "the application had not noticed " + class.Noun() + " when the wait was cut short, so it may hang for ever"
+	case slug == NoRepeatedEffects && e.RepeatsHidden != "":
+		return GapRepeatsHidden, strings.TrimSuffix(e.RepeatsHidden, ".")
+	case slug == ApplicationInvariant && e.InvariantGap != "":
+		return GapUnproven, e.InvariantGap
+	case slug == ApplicationProgress && e.CutShort:
+		return GapLongWaits, "the application had not noticed " + e.Class.Noun() + " when the wait was cut short, so it may hang for ever"
 	}
-	return GapUnproven, "the run has not shown that this holds after " + class.Noun()
-}
-
-// wasCutShort reports whether the run could not afford the wait for some fault of a class.
-func (a *application) wasCutShort(class appnote.Class) bool {
-	return slices.ContainsFunc(a.trials.list, func(t trial) bool { return t.class == class && t.cutShort })
+	return GapUnproven, "the run has not shown that this holds after " + e.Class.Noun()
 }

@@ -1,8 +1,9 @@
 package checker
 
 import (
-	"cmp"
 	"slices"
+
+	"pestle/checker/internal/services"
 )
 
 // This file lists the suspicions that a run has neither confirmed nor cleared.
@@ -16,22 +17,12 @@ type Undecided struct {
 	Text     string `json:"text"`            // a clause that says what was seen
 }
 
-// suspect is leaveOpen for something that the run has seen, and that a clause describes.
-func (j *rawResult) suspect(b blame, seen string) {
-	j.anomalies = append(j.anomalies, anomaly{blame: b, uncertain: true, seen: seen})
-}
-
-// suspectLoss is suspect for an input whose effect was missing when its wait ended.
-func (j *rawResult) suspectLoss(b blame, in *input) {
-	j.suspect(b, "the effect of input "+in.id+" is late after "+cmp.Or(b.what, "the warm-up"))
-}
-
 // undecided returns the first suspicion for each fault and promise.
-func undecided(anomalies []anomaly) (list []Undecided) {
+func undecided(anomalies []services.Anomaly) (list []Undecided) {
 	for _, x := range anomalies {
-		u := Undecided{Trial: x.name, Class: string(x.class), Promise: string(x.promise), Promised: x.promised, Text: x.seen}
+		u := Undecided{Trial: x.Trial, Class: string(x.Class), Promise: string(x.Promise), Promised: x.Promised, Text: x.Seen}
 		isAlike := func(o Undecided) bool { return o.Trial == u.Trial && o.Class == u.Class && o.Promise == u.Promise }
-		if x.seen != "" && !slices.ContainsFunc(list, isAlike) {
+		if x.Seen != "" && !slices.ContainsFunc(list, isAlike) {
 			list = append(list, u)
 		}
 	}

@@ -24,7 +24,7 @@ type Entry struct {
 }
 
 // declaration is everything that a property publishes. Each property has its own file, named
-// after it, which holds its declaration and its check.
+// after it, which holds its declaration and, unless an internal package has it, its check.
 type declaration struct {
 	Entry
 	// The order of the causes is fixed: if two are equally frequent in a campaign, it decides
@@ -61,7 +61,6 @@ func (c *Checker) properties() []propertyRow {
 		}
 		return *cached
 	}
-	app := &c.application
 	return slices.Concat([]propertyRow{
 		{&c.corruption.run, c.corruption.result, declareNoDataCorruption()},
 		{&c.phantoms.run, c.phantoms.result, declareNoPhantomMessages()},
@@ -92,12 +91,7 @@ func (c *Checker) properties() []propertyRow {
 		{&c.directories.join.run, func() rawResult { return c.directories.join.result(c.directories.all) }, declareJoin()},
 		{&c.directories.truth.run, func() rawResult { return c.directories.truth.result(c.directories.all) }, declareDirectoryTruth()},
 		{&c.calls.run, c.calls.result, declareAdminCalls()},
-		{&app.lost.run, func() rawResult { return app.lost.result(app) }, declareNoLostEffects()},
-		{&app.repeated.run, func() rawResult { return app.repeated.result(app) }, declareNoRepeatedEffects()},
-		{&app.phantoms.run, func() rawResult { return app.phantoms.result(app) }, declareNoPhantomEffects()},
-		{&app.order.run, func() rawResult { return app.order.result(app) }, declareEffectOrder()},
-		{&app.progress.run, func() rawResult { return app.progress.result(app) }, declareApplicationProgress()},
-		{&app.invariant.run, func() rawResult { return app.invariant.result(app) }, declareApplicationInvariant()},
+	}, c.applicationRows(), []propertyRow{
 		{&c.values.run, c.values.result, declareLastValue()},
 		{&c.confirmed.run, c.confirmed.result, declareConfirmedFinish()},
 		{&c.isolation.run, c.isolation.result, declareTransactionIsolation()},

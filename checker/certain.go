@@ -3,6 +3,7 @@ package checker
 import (
 	"slices"
 
+	"pestle/checker/internal/finding"
 	"pestle/history"
 )
 
@@ -84,7 +85,7 @@ func (c *Checker) Down() bool {
 	if !c.chaos || c.cfg.Recovery == 0 {
 		return false
 	}
-	d := deadline{from: c.owedSince, allowed: c.cfg.Recovery, slack: restartAllowance(c.run.boot), on: &c.run.onBrokers.any, ignores: slowStart}
+	d := deadline{from: c.owedSince, allowed: c.cfg.Recovery, slack: finding.RestartAllowance(c.run.boot), on: &c.run.onBrokers.any, ignores: slowStart}
 	isNeeded := c.recoveries.halfDown() || c.producing.sendsAfter(d.plain())
 	return isNeeded && c.run.passed(d, c.run.now-starvationLag) && c.hasMissedRecovery()
 }

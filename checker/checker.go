@@ -6,7 +6,7 @@
 // assertions) and the rules that combine results into a verdict. It never reads a file, a
 // clock or the system under test. The history is its only input, so live and saved runs use
 // the same code, and equal histories give equal verdicts. Each property has its own file,
-// such as no_data_loss.go.
+// such as no_data_loss.go. The checks of services and of side topics are in internal packages.
 //
 //	c := checker.New(cfg)
 //	for e := range events { // in the order of history.Event.Before
@@ -35,6 +35,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/checker/internal/services"
 	"pestle/history"
 	"pestle/internal/gap"
 )
@@ -99,6 +100,7 @@ func New(cfg Config) *Checker {
 	c.phantoms.early = &c.early
 	c.hazards = newHazards(c.run)
 	c.side.old.start(c.run)
+	c.application.start(c.run)
 	c.topics.calls = &c.calls
 	c.refusals.recoveries = &c.recoveries
 	c.finality.slowFinishes = &c.guarantee.slowFinishes
@@ -176,7 +178,7 @@ func (c *Checker) checkEvent(e *history.Event) error {
 	if err := c.directories.observe(e); err != nil {
 		return err
 	}
-	if err := c.application.observe(c.run, e); err != nil {
+	if err := c.application.checks.Observe(e); err != nil {
 		return err
 	}
 	if err := c.topics.observe(e); err != nil {
@@ -216,21 +218,22 @@ func (c *Checker) checkEvent(e *history.Event) error {
 // checker, so more events may follow. Equal histories give equal verdicts.
 func (c *Checker) Verdict() Verdict {
 	v := Verdict{Claims: c.claims.result(&c.cfg)}
-	var anomalies []anomaly
+	var anomalies []services.Anomaly
 	for _, p := range c.properties() {
 		j := p.evaluate()
 		j.findings = c.fileFault.blame(j.findings)
 		v.Properties = append(v.Properties, newProperty(p.declaration, &c.cfg, j))
 		anomalies = append(anomalies, j.anomalies...)
 	}
-	v.Classes = c.application.classResults(anomalies)
+	classes := c.application.checks.Classes()
+	v.Classes = classResults(classes, anomalies)
 	v.Tolerated = tolerated(anomalies)
 	v.Undecided = undecided(anomalies)
 	v.Gaps = slices.Concat(c.run.faults.kindsWithoutEffect(c.cfg.BrokerFaultKinds, c.run.now), c.calls.failedCommands)
 	problems := c.runWideProblems(v.Gaps)
 	c.addHazards(&v)
 	withoutGaps, _ := overall(&c.cfg, v.Properties, v.Claims, problems)
-	c.application.markGaps(&v, c.cfg.ProvePromises, withoutGaps == Fail)
+	markGaps(&v, classes, c.cfg.ProvePromises, withoutGaps == Fail)
 	v.Status, v.Reason = overall(&c.cfg, v.Properties, v.Claims, problems)
 	v.OnlyGaps = v.Status != withoutGaps
 	return v

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/checker/internal/finding"
 	"pestle/history"
 )
 
@@ -152,8 +153,8 @@ func (p *comesBack) mayBeStarting(sent int64) excuseCause {
 // limitStarts ends the workload's excuse for the restarts that have taken too long.
 func (p *comesBack) limitStarts() {
 	for i := range p.brokers {
-		if x := p.brokers[i].starting; x.isOpen() && p.run.now > x.from+restartAllowance(p.run.boot) {
-			x.end(x.from + restartAllowance(p.run.boot))
+		if x := p.brokers[i].starting; x.isOpen() && p.run.now > x.from+finding.RestartAllowance(p.run.boot) {
+			x.end(x.from + finding.RestartAllowance(p.run.boot))
 		}
 	}
 }
@@ -208,7 +209,7 @@ func (p *comesBack) deadline(broker int) (d deadline, by excuseCause, suspended 
 	since, all, ofPeers := p.brokers[broker].since, &p.run.onBrokers.any, (of &^ clockJump).when(!p.run.cfg.Available)
 	damaged := p.run.onBrokers.since(broker, since, damagedBroker) | p.diskFaultsMet(broker)&diskError
 	from := max(since, p.run.onBrokers.lastEnd(broker, of), all.lastEnd(ofPeers))
-	d = deadline{from: from, allowed: p.run.cfg.Recovery, slack: restartAllowance(p.run.boot), on: p.neededForStart(broker)}
+	d = deadline{from: from, allowed: p.run.cfg.Recovery, slack: finding.RestartAllowance(p.run.boot), on: p.neededForStart(broker)}
 	by = p.run.onBrokers.since(broker, since+1, of) | all.since(since+1, ofPeers) | damaged
 	return d, by, p.run.onBrokers.active(broker, of)|all.active(ofPeers)|damaged != 0
 }
@@ -302,7 +303,7 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 	if b.since > 0 {
 		d = p.run.timeout(b.since, p.neededForStart(broker))
 		if p.run.cfg.Recovery > 0 {
-			d.allowed = min(d.allowed, p.run.cfg.Recovery+restartAllowance(p.run.boot))
+			d.allowed = min(d.allowed, p.run.cfg.Recovery+finding.RestartAllowance(p.run.boot))
 		}
 	}
 	if b.overdue != nil { // This violation reports the same absence, which was proven at the deadline.
@@ -337,7 +338,7 @@ func (p *comesBack) hinderedStart(broker int, e *history.Event) excuseCause {
 
 func (p *comesBack) result() rawResult {
 	j := rawResult{findings: p.run.conclude(&p.findings), exposure: counts{"brokers-recovered": p.ready},
-		bounds: Bounds{boundRecovery: p.run.cfg.Recovery, boundSlowStart: restartAllowance(p.run.boot)}}
+		bounds: Bounds{boundRecovery: p.run.cfg.Recovery, boundSlowStart: finding.RestartAllowance(p.run.boot)}}
 	j.checked = p.ready + int64(len(p.run.brokers)) // Every broker also had to keep running.
 	outcome := "was still not ready at " + p.run.at(p.run.now)
 	for broker, b := range p.brokers {

@@ -1,15 +1,9 @@
 package checker
 
-import (
-	"slices"
-
-	"pestle/history"
-)
+import "pestle/checker/internal/services"
 
 // EffectOrder is the name (slug) of the property effect-order.
 const EffectOrder = "effect-order"
-
-const causeEffectOvertaken = "effect-overtaken"
 
 func declareEffectOrder() declaration {
 	return declaration{
@@ -21,70 +15,10 @@ func declareEffectOrder() declaration {
 			Headline:   "Input {id} had its effect after a later input with the same key",
 		},
 		causes: []Cause{
-			{EffectOrder, causeEffectOvertaken, "e8368f41", nil, "effect came after that of a later input with the same key"},
+			{EffectOrder, services.CauseEffectOvertaken, "e8368f41", nil, "effect came after that of a later input with the same key"},
 		},
 		counters: []Counter{
 			{EffectOrder, "pairs-checked", "", "pairs of inputs with one key checked", "pair of inputs with one key checked"},
 		},
 	}
-}
-
-// effectOrder checks that an input's first effect does not follow that of an input with the
-// same key that was first sent after its ack. Two inputs share a key if their counters are
-// equal modulo the number of keys.
-type effectOrder struct {
-	run *run
-	findings
-	latest map[effectLane]*input // Of the inputs with an effect, the one that was sent last.
-	pairs  int64
-}
-
-// effectLane is a set of effects whose order the harness can observe.
-type effectLane struct {
-	effect    string // Its name.
-	key       uint64
-	partition string
-}
-
-// showsOrder reports whether the harness finds the effects of a kind in their order.
-func (p *effectOrder) showsOrder(kind *effectKind) bool {
-	return kind.output == "" || p.run.cfg.Order != OrderNone
-}
-
-// found checks an input's first effect of a kind.
-func (p *effectOrder) found(a *application, in *input, e *history.Event, kind *effectKind) {
-	if a.keys == 0 || !p.showsOrder(kind) {
-		return
-	}
-	lane := effectLane{kind.name, in.counter % a.keys, partitionOf(e.Pos)}
-	other := p.latest[lane]
-	if other != nil {
-		p.pairs++
-	}
-	switch {
-	case other == nil || other.sentAt < in.sentAt:
-		p.latest[lane] = in
-	case in.ackedAt > 0 && in.ackedAt < other.sentAt:
-		by := staleDelivery.when(e.Attempts > 1)
-		if kind.output != "" && p.run.cfg.Order == OrderUndisturbed {
-			by |= p.run.onBrokers.since(anyBroker, in.sentAt, causesRedelivery)
-		}
-		v := newViolation(e, causeEffectOvertaken, "%s had its %s after %s, which has the same key and was sent at %s, after the first was acked at %s%s",
-			in.id, kind.noun(), other.id, p.run.at(other.sentAt), p.run.at(in.ackedAt), p.run.faultOnInput(in, e.T))
-		v.Effect = kind.name
-		p.addUnless(by, v)
-	}
-}
-
-func (p *effectOrder) result(a *application) rawResult {
-	j := rawResult{findings: p.clone(), exposure: counts{"pairs-checked": p.pairs}, checked: p.pairs}
-	switch {
-	case a.keys == 0:
-		return p.run.effectsResult(a, j, "the application does not promise order by key")
-	case !slices.ContainsFunc(a.kinds, p.showsOrder):
-		return p.run.effectsResult(a, j, "the target does not keep the order of the output topic; list the effects with a command")
-	case p.pairs == 0:
-		j.missing = append(j.missing, "no two inputs with one key had effects")
-	}
-	return p.run.effectsResult(a, j, "")
 }

@@ -21,15 +21,6 @@ func (r *run) at(t int64) string {
 
 func duration(ns int64) string { return phrase.Duration(ns) }
 
-// roughDuration formats a long time in whole seconds or minutes.
-func roughDuration(ns int64) string {
-	const second, minute = 1e9, 60e9
-	if ns < 2*minute {
-		return count(ns/second, "second", "seconds")
-	}
-	return count(ns/minute, "minute", "minutes")
-}
-
 // byteSize formats a non-negative size, such as "812 bytes" or "1.1 MB".
 func byteSize(n int64) string {
 	unit, name := int64(1e3), "kB"

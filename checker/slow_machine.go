@@ -3,6 +3,7 @@ package checker
 import (
 	"slices"
 
+	"pestle/checker/internal/finding"
 	"pestle/history"
 )
 
@@ -72,15 +73,10 @@ func (c *Checker) workloadNeeds(broker int) bool {
 		c.run.onBrokers.any.active(anyDisruption) != 0 || slices.ContainsFunc(c.recoveries.brokers, func(b brokerRecovery) bool { return b.down })
 }
 
-// restartAllowance returns how much longer than the recovery bound a restarted broker may take
-// to become ready, given the duration of the brokers' first start. A restart is slower than a
-// first start, hence the factor. Times are in nanoseconds.
-func restartAllowance(boot int64) int64 { return 2 * boot }
-
 // recoveryAllowance returns how much longer than the recovery bound the workload may take to
 // recover from a fault, because a slow first start shows a slow machine. It is limited, so
 // that no start is slow enough to switch the checks off.
-func (r *run) recoveryAllowance() int64 { return min(restartAllowance(r.boot), r.cfg.Recovery) }
+func (r *run) recoveryAllowance() int64 { return min(finding.RestartAllowance(r.boot), r.cfg.Recovery) }
 
 // recovery returns the longest time that the workload may take to recover from a fault while
 // all brokers are ready.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"pestle/checker/internal/finding"
+	"pestle/checker/internal/services"
 	"pestle/history"
 	"pestle/internal/gap"
 )
@@ -180,9 +181,9 @@ type rawResult struct {
 	exposure    counts
 	checked     int64 // Number of obligations that were met or violated.
 	bounds      Bounds
-	missing     []string  // Descriptions of the missing coverage; empty if coverage is sufficient.
-	uncheckable string    // Why this run cannot check the property at all; empty if it can.
-	anomalies   []anomaly // What went wrong in an application, for the table of its verdict.
+	missing     []string           // Descriptions of the missing coverage; empty if coverage is sufficient.
+	uncheckable string             // Why this run cannot check the property at all; empty if it can.
+	anomalies   []services.Anomaly // What went wrong in an application, for the table of its verdict.
 }
 
 // newProperty converts a raw result into a Property. A property that the target does not

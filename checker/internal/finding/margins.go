@@ -20,3 +20,8 @@ const DisturbanceLingers = 2_000_000_000
 
 // DueGrain is the rounding allowed in a due time, in ns. NSQ counts delays in milliseconds.
 const DueGrain = 1_000_000
+
+// RestartAllowance returns how much longer than the recovery bound a restarted broker may take
+// to become ready, given the duration of the brokers' first start. A restart is slower than a
+// first start, hence the factor. Times are in nanoseconds.
+func RestartAllowance(boot int64) int64 { return 2 * boot }

@@ -26,3 +26,12 @@ func Count[N int | int64 | uint64](n N, one, many string) string {
 	}
 	return fmt.Sprintf("%d %s", n, many)
 }
+
+// RoughDuration formats a long time in whole seconds or minutes.
+func RoughDuration(ns int64) string {
+	const second, minute = 1e9, 60e9
+	if ns < 2*minute {
+		return Count(ns/second, "second", "seconds")
+	}
+	return Count(ns/minute, "minute", "minutes")
+}

@@ -47,6 +47,7 @@ var Pestle = Rings{
 	{Path: "pestle/checker/internal/model"},
 	{Path: "pestle/checker/internal/oldtopics"},
 	{Path: "pestle/checker/internal/phrase"},
+	{Path: "pestle/checker/internal/services"},
 	{Path: "pestle/faults"},
 	{Path: "pestle/history"},
 	{Path: "pestle/history/queue"},

@@ -1,10 +1,12 @@
-package checker
+package services
 
 import (
 	"cmp"
 	"fmt"
 	"strings"
 
+	"pestle/checker/internal/finding"
+	"pestle/checker/internal/phrase"
 	"pestle/internal/appnote"
 )
 
@@ -23,7 +25,7 @@ type recoveryChecks struct {
 
 // stall is a time at which the application, or one instance, did not work.
 type stall struct {
-	Violation
+	finding.Violation
 	workedAt  int64 // Faults before this time are not to blame.
 	unfaulted bool  // The trouble had begun before the trial's fault.
 }
@@ -43,8 +45,8 @@ type recoveryCheck struct {
 	blamed      bool   // The check has added a violation.
 }
 
-// failedStarts is the number of exits from which a process counts as being in a crash loop.
-const failedStarts = 3
+// FailedStarts is the number of exits from which a process counts as being in a crash loop.
+const FailedStarts = 3
 
 func (c *recoveryCheck) acked(in *input) {
 	if c.first == nil && in.sentAt >= c.began {
@@ -74,7 +76,7 @@ func (p *applicationProgress) note(a *application, at int64, note appnote.Note) 
 	case appnote.Stalled:
 		s := p.describeStall(a, at, n)
 		if why := p.whyBlameless(a); why != "" {
-			s.Detail = fmt.Sprintf("%s had not recovered by %s, but %s", cmp.Or(n.Instance, "the application"), p.run.at(at), why)
+			s.Detail = fmt.Sprintf("%s had not recovered by %s, but %s", cmp.Or(n.Instance, "the application"), p.run.At(at), why)
 			p.unproven = append(p.unproven, s)
 		} else {
 			p.stalls = append(p.stalls, s)
@@ -93,23 +95,24 @@ func (p *applicationProgress) note(a *application, at int64, note appnote.Note) 
 // whyBlameless returns a clause that says why a check without a recovery proves nothing, or "".
 func (p *applicationProgress) whyBlameless(a *application) string {
 	c := &p.check
-	d := p.run.timeout(c.began, &a.scope)
+	d := p.run.Timeout(c.began)
 	unstarved := d
-	unstarved.allowed = min(d.allowed, appnote.EnoughCPU)
-	looping := p.crashLoop(c.began, p.run.now)
-	storeLoops := len(looping) > 0 && strings.Contains(a.trials.at(p.run.now).name, "/"+looping[0].Instance+"/")
+	unstarved.Allowed = min(d.Allowed, appnote.EnoughCPU)
+	now := p.run.State().Now
+	looping := p.crashLoop(c.began, now)
+	storeLoops := len(looping) > 0 && strings.Contains(a.trials.at(now).name, "/"+looping[0].Instance+"/")
 	switch {
 	case storeLoops: // It refuses its own data.
 		return ""
-	case len(p.run.cfg.Streams) > 0 && (c.deliveredAt == 0 || c.deliveredAt > d.plain()):
+	case p.run.cfg.HasConsumers && (c.deliveredAt == 0 || c.deliveredAt > d.plain()):
 		return "the brokers did not serve Pestle's own clients either"
 	case len(looping) > 0:
 		return ""
 	case c.readAt < d.plain():
 		return "its effects could not be read"
-	case a.lastEffectAt > p.run.now-d.allowed/4:
+	case a.lastEffectAt > now-d.Allowed/4:
 		return "it was still working on older inputs"
-	case !p.run.passed(unstarved, c.readAt):
+	case !p.run.Passed(unstarved, c.readAt):
 		return "it was waiting for CPU; use a less loaded machine"
 	}
 	return ""
@@ -123,26 +126,24 @@ func (p *applicationProgress) crashLoop(from, to int64) (most []exit) {
 			continue
 		}
 		byProcess[x.Instance] = append(byProcess[x.Instance], x)
-		if own := byProcess[x.Instance]; len(own) >= max(failedStarts, len(most)) {
+		if own := byProcess[x.Instance]; len(own) >= max(FailedStarts, len(most)) {
 			most = own
 		}
 	}
 	return most
 }
 
-const inCrashLoop = " is in a crash loop"
-
-// IsCrashLoop reports whether the violation is about a process of an application that keeps exiting.
-func (v Violation) IsCrashLoop() bool { return strings.Contains(v.Headline, inCrashLoop) }
+// InCrashLoop is a part of the headline of each violation about a crash loop.
+const InCrashLoop = " is in a crash loop"
 
 // asCrashLoop returns a violation reworded as the crash loop with the given exits, if there are any.
-func (p *applicationProgress) asCrashLoop(v Violation, exits []exit, after string) Violation {
+func (p *applicationProgress) asCrashLoop(v finding.Violation, exits []exit, after string) finding.Violation {
 	if len(exits) == 0 {
 		return v
 	}
 	last := exits[len(exits)-1]
-	v.Headline = "the process " + last.Instance + inCrashLoop + after
-	v.Detail = fmt.Sprintf("%s exited %d times from %s to %s, and no new input had an effect; its last exit: %s", last.Instance, len(exits), p.run.at(exits[0].at), p.run.at(last.at), last.How)
+	v.Headline = "the process " + last.Instance + InCrashLoop + after
+	v.Detail = fmt.Sprintf("%s exited %d times from %s to %s, and no new input had an effect; its last exit: %s", last.Instance, len(exits), p.run.At(exits[0].at), p.run.At(last.at), last.How)
 	return v
 }
 
@@ -164,42 +165,42 @@ func (p *applicationProgress) describeStall(a *application, at int64, n appnote.
 
 func (p *applicationProgress) describeHang(a *application, at int64, n appnote.Hung) stall {
 	t := a.trials.at(at)
-	v := Violation{ID: n.Input, T: at, Code: causeHung, Trial: t.name, Headline: "the application hangs after " + cmp.Or(t.what, "a connection goes silent")}
-	v.Detail = fmt.Sprintf("%s did not work for the %s in which the connection was silent, and went on when it was reset", cmp.Or(n.Instance, "the application"), duration(n.For))
+	v := finding.Violation{ID: n.Input, T: at, Code: CauseHung, Trial: t.name, Headline: "the application hangs after " + cmp.Or(t.what, "a connection goes silent")}
+	v.Detail = fmt.Sprintf("%s did not work for the %s in which the connection was silent, and went on when it was reset", cmp.Or(n.Instance, "the application"), phrase.Duration(n.For))
 	if n.OnlyInput {
 		v.Headline = "input " + n.Input + " hangs after " + cmp.Or(t.what, "a connection goes silent")
-		v.Detail = fmt.Sprintf("%s had no effect in the %s in which the connection was silent, although later inputs had theirs; it was finished when the connection was reset", n.Input, duration(n.For))
+		v.Detail = fmt.Sprintf("%s had no effect in the %s in which the connection was silent, although later inputs had theirs; it was finished when the connection was reset", n.Input, phrase.Duration(n.For))
 	}
 	if t.class == appnote.Crash {
-		v.Code = causeNeedsInputs
+		v.Code = CauseNeedsInputs
 		v.Headline = "work stays undone until further inputs come, after " + t.what
-		v.Detail = fmt.Sprintf("%s had no effect in the %s without a new input, and had one when new inputs came", n.Input, duration(n.For))
+		v.Detail = fmt.Sprintf("%s had no effect in the %s without a new input, and had one when new inputs came", n.Input, phrase.Duration(n.For))
 	}
 	if t.class == appnote.BadInput {
-		v.Code = causeStoppedWorking
-		v.Detail = "the application exited again and again in the " + duration(n.For) + " after " + t.what
+		v.Code = CauseStoppedWorking
+		v.Detail = "the application exited again and again in the " + phrase.Duration(n.For) + " after " + t.what
 		v = p.asCrashLoop(v, p.crashLoop(t.began, at), " after "+t.what)
 	}
 	return stall{Violation: v, workedAt: at}
 }
 
-func (p *applicationProgress) stallViolation(a *application, at int64, n appnote.Stalled) Violation {
+func (p *applicationProgress) stallViolation(a *application, at int64, n appnote.Stalled) finding.Violation {
 	t := a.trials.at(at)
-	after, waited := cmp.Or(t.what, "an outage"), duration(at-p.check.began)
-	v := Violation{T: at, Code: causeStoppedWorking, Trial: t.name, Headline: "the application stops working after " + after}
+	after, waited := cmp.Or(t.what, "an outage"), phrase.Duration(at-p.check.began)
+	v := finding.Violation{T: at, Code: CauseStoppedWorking, Trial: t.name, Headline: "the application stops working after " + after}
 	if p.check.first != nil {
 		v.ID = p.check.first.id
 	}
 	switch {
 	case len(p.crashLoop(p.check.began, at)) > 0:
 	case n.Instance != "":
-		v.Code, v.Headline = causeInstanceStopped, "instance "+n.Instance+" stops working after "+after
-		v.Detail = fmt.Sprintf("%s handled no input in the %s until %s, while the other instances were stopped", n.Instance, waited, p.run.at(at))
+		v.Code, v.Headline = CauseInstanceStopped, "instance "+n.Instance+" stops working after "+after
+		v.Detail = fmt.Sprintf("%s handled no input in the %s until %s, while the other instances were stopped", n.Instance, waited, p.run.At(at))
 	case v.ID == "":
-		v.Detail = fmt.Sprintf("no input was accepted in the %s until %s, although no fault was active; the last answer was: %.200s", waited, p.run.at(at), cmp.Or(a.refusal, "none"))
+		v.Detail = fmt.Sprintf("no input was accepted in the %s until %s, although no fault was active; the last answer was: %.200s", waited, p.run.At(at), cmp.Or(a.refusal, "none"))
 		v.Headline = "no input is accepted after " + after
 	default:
-		v.Detail = fmt.Sprintf("no new input had an effect in the %s until %s, although no fault was active; the last effect was at %s", waited, p.run.at(at), p.run.at(a.lastEffectAt))
+		v.Detail = fmt.Sprintf("no new input had an effect in the %s until %s, although no fault was active; the last effect was at %s", waited, p.run.At(at), p.run.At(a.lastEffectAt))
 	}
 	return v
 }

@@ -1,4 +1,4 @@
-package checker
+package services
 
 import (
 	"cmp"
@@ -67,8 +67,8 @@ func (in *input) noteDeadLetter(at int64, left bool) {
 // noteOverdue records a loss, unless the application was still working, the brokers may yet have
 // delivered the input, or it may have been set aside. The end of the run decides in those cases.
 func (p *noLostEffects) noteOverdue(a *application, in *input, seen absence) {
-	mayReturn := seen.backlog > 0 && !p.run.passed(p.redeliveryBy(a, in.seenAt()), seen.at)
-	isIdle := p.run.passed(p.idleBy(a), a.progress.check.readAt)
+	mayReturn := seen.backlog > 0 && !p.run.Passed(p.redeliveryBy(in.seenAt()), seen.at)
+	isIdle := p.run.Passed(p.idleBy(a), a.progress.check.readAt)
 	maySetAside := !a.promises.made(a.trials.at(seen.at).class, appnote.NoDeadLetter)
 	switch as := in.keptAs(); {
 	case as == appnote.Failed && maySetAside:
@@ -94,19 +94,19 @@ func (a *application) reopenAfterStall() {
 }
 
 // weighOverdue judges an overdue input.
-func (p *noLostEffects) weighOverdue(a *application, j *rawResult, in *input, suspects []trial) {
+func (p *noLostEffects) weighOverdue(a *application, j *Result, in *input, suspects []trial) {
 	seen := *in.closure.overdue
 	if seen.kept != nil && seen.kept.as == appnote.Failed {
 		b := a.promises.blame(appnote.NoDeadLetter, suspects)
-		a.weigh(j, b, p.setAside(a, in, b, seen))
+		p.run.weigh(a, j, b, p.setAside(a, in, b, seen))
 		return
 	}
 	b := a.promises.blame(appnote.NoLoss, suspects)
 	v := p.missing(a, in, b, seen)
 	if in.firstAt > 0 {
-		v.Detail += "; its effect came only at " + p.run.at(in.firstAt) + ", after further faults or inputs"
+		v.Detail += "; its effect came only at " + p.run.At(in.firstAt) + ", after further faults or inputs"
 	}
-	a.weigh(j, b, v)
+	p.run.weigh(a, j, b, v)
 }
 
 // mayHaveBeenFreed reports whether an undecided input was finished or set aside only after a further fault.
@@ -120,12 +120,12 @@ func (a *application) mayHaveBeenFreed(in *input) bool {
 }
 
 // weighFreed records that the effect of such an input proves nothing.
-func (p *noLostEffects) weighFreed(a *application, j *rawResult, in *input, suspects []trial) {
+func (p *noLostEffects) weighFreed(a *application, j *Result, in *input, suspects []trial) {
 	b := a.promises.blame(appnote.NoLoss, suspects)
 	j.suspectLoss(b, in)
-	if j.findings.excuse(notPromised.when(!b.promised)) || j.findings.doubt != "" {
+	if j.excuse(p.run.unpromised(b)) || j.Doubt != "" {
 		return
 	}
-	j.findings.doubt = "the wait for " + in.id + " after " + cmp.Or(b.what, "the warm-up") +
+	j.Doubt = "the wait for " + in.id + " after " + cmp.Or(b.what, "the warm-up") +
 		" ended early, and a later fault may have freed that input; make phases.drain longer than the application's longest lease or retry"
 }

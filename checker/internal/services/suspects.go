@@ -1,4 +1,4 @@
-package checker
+package services
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package checker
+package services
 
 import (
 	"cmp"
@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/checker/internal/finding"
+	"pestle/checker/internal/phrase"
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/appnote"
@@ -211,7 +213,9 @@ func (l *trialLog) at(t int64) trial { return l.last(func(each trial) bool { ret
 // leaves out a trial that the input has survived, only to be repeated after a later one.
 func (l *trialLog) aimedAt(in *input) trial {
 	t := l.last(func(t trial) bool { return t.input == in.id })
-	isRepeatedLater := func(e effectTally) bool { return e.count > 1 && e.firstAt > t.struck+noticeLag && l.at(e.againAt) != t }
+	isRepeatedLater := func(e effectTally) bool {
+		return e.count > 1 && e.firstAt > t.struck+finding.NoticeLag && l.at(e.againAt) != t
+	}
 	if slices.ContainsFunc(in.effects, isRepeatedLater) {
 		return trial{}
 	}
@@ -241,16 +245,16 @@ func (a *application) clearestFirst() []*input {
 // explain adds the blamed fault to a violation about an input. does says what a fault that was aimed at
 // the input does, such as "loses input producer-1-2", and state what the input is like after another
 // fault. A listed fault is sought up to the time until.
-func (r *run) explain(a *application, v Violation, in *input, b blame, does, state string, until int64) Violation {
+func (r *run) explain(a *application, v finding.Violation, in *input, b blame, does, state string, until int64) finding.Violation {
 	switch {
 	case b.name != "" && b.input == in.id:
 		v.Trial = b.name
 		v.Headline = b.what + " " + does
-		v.Detail += fmt.Sprintf("; it met %s at %s", b.what, r.at(b.struck))
+		v.Detail += fmt.Sprintf("; it met %s at %s", b.what, r.At(b.struck))
 	case b.struck > 0 && !a.trials.listed():
 		v.Trial = cmp.Or(b.name, a.trials.at(b.struck).name)
 		v.Headline = fmt.Sprintf("input %s %s after %s", in.id, state, b.what)
-		v.Detail += fmt.Sprintf("; the nearest fault was %s, at %s", b.what, r.at(b.struck))
+		v.Detail += fmt.Sprintf("; the nearest fault was %s, at %s", b.what, r.At(b.struck))
 	case !a.trials.listed():
 		v.Detail += "; no fault was near"
 	default:
@@ -265,11 +269,11 @@ func (r *run) explain(a *application, v Violation, in *input, b blame, does, sta
 func (r *run) faultOnInput(in *input, until int64) string {
 	const logLag = 20_000_000 // The harness reads a log line a little late.
 	from := max(in.sentAt, in.handledAt-logLag)
-	for _, f := range r.faults.recent {
-		role, _ := faults.RoleOf(f.target)
-		relevant := role == faults.Broker || role == faults.Application && (in.handler == "" || in.handler == f.target)
-		if relevant && from <= f.began && f.began <= max(until, in.handledAt+noticeLag) {
-			return fmt.Sprintf("; a %s fault hit %s %s after the input was sent", f.kind, f.target, duration(f.began-in.sentAt))
+	for _, f := range r.RecentFaults() {
+		role, _ := faults.RoleOf(f.Target)
+		relevant := role == faults.Broker || role == faults.Application && (in.handler == "" || in.handler == f.Target)
+		if relevant && from <= f.Began && f.Began <= max(until, in.handledAt+finding.NoticeLag) {
+			return fmt.Sprintf("; a %s fault hit %s %s after the input was sent", f.Kind, f.Target, phrase.Duration(f.Began-in.sentAt))
 		}
 	}
 	return ""

@@ -1,4 +1,4 @@
-package checker
+package services
 
 import (
 	"cmp"
@@ -23,6 +23,9 @@ type effectKind struct {
 	output    string // The topic that holds it; "" if it is listed.
 	foundAt   int64  // When it was last found for some input.
 }
+
+// period is an interval that includes both of its ends.
+type period struct{ from, to int64 }
 
 // effectTally is what has been found of one kind of effect for one input.
 type effectTally struct {
