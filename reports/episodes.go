@@ -138,7 +138,7 @@ func (s *summary) episodes() string {
 			slowest = max(slowest, e.Recovery)
 		}
 	}
-	text := fmt.Sprintf("%d of %d combinations of faults ran as planned", tested, len(s.run.Episodes))
+	text := fmt.Sprintf("%d of %s of faults ran as planned", tested, format.Counted(int64(len(s.run.Episodes)), "combination"))
 	if slowest > 0 {
 		text += "; the slowest recovery took " + format.Span(slowest)
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -112,11 +113,11 @@ func writeCommandReference(page *strings.Builder, cmd *cobra.Command, common []s
 	if cmd.Annotations[cli.HelpOnly] != "" {
 		usage += " COMMAND"
 	}
-	text := strings.TrimSpace("Usage: " + usage + "\n\n" + strings.TrimSpace(cmd.Long))
+	text := "Usage: " + usage + "\n\n" + cmp.Or(strings.TrimSpace(cmd.Long), cmd.Short+".")
 	if cmd.Example != "" {
 		text += "\n\nExamples:\n" + strings.TrimRight(cmd.Example, "\n")
 	}
-	fmt.Fprintf(page, "\n%s %s\n\n%s.\n\n```text\n%s\n```\n", level, cmd.CommandPath(), cmd.Short, text)
+	fmt.Fprintf(page, "\n%s %s\n\n```text\n%s\n```\n", level, cmd.CommandPath(), text)
 
 	var rows, commonNames []string
 	for _, f := range visibleFlags(cmd) {

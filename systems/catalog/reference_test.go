@@ -95,6 +95,9 @@ func writeActions(page *strings.Builder, k target.Kind) {
 	}
 }
 
+// onlyIfInstalled ends the description of several settings. The page marks them instead.
+const onlyIfInstalled = "; plans for an image, a Compose project or an existing cluster leave this setting out"
+
 func writeSettings(page *strings.Builder, k target.Kind) {
 	if len(k.Settings) == 0 {
 		return
@@ -108,7 +111,11 @@ func writeSettings(page *strings.Builder, k target.Kind) {
 		if s.AtStart {
 			mark = " †"
 		}
-		fmt.Fprintf(page, "| `%s`%s | %s | %s |\n", s.Name, mark, values, s.About)
+		about, needsInstallation := strings.CutSuffix(s.About, onlyIfInstalled)
+		if needsInstallation {
+			mark += " ‡"
+		}
+		fmt.Fprintf(page, "| `%s`%s | %s | %s |\n", s.Name, mark, values, about)
 	}
 }
 
@@ -148,7 +155,7 @@ func writeGuarantees(t *testing.T, page *strings.Builder, k target.Kind) {
 			if len(rows[name]) > 0 {
 				rows[name][0] = strings.Replace(rows[name][0], "any | ", "default | ", 1)
 			}
-			rows[name] = append(rows[name], "`"+variant+"` | "+promise)
+			rows[name] = addVariant(rows[name], variant, promise)
 		}
 	}
 	// The general guarantees come first, then the properties, whose names are in backquotes.
@@ -160,6 +167,17 @@ func writeGuarantees(t *testing.T, page *strings.Builder, k target.Kind) {
 			fmt.Fprintf(page, "| %s | %s |\n", name, row)
 		}
 	}
+}
+
+// addVariant adds a configuration to the row that has its promise, or else as a new row.
+func addVariant(rows []string, variant, promise string) []string {
+	for i, row := range rows {
+		if variants, isSame := strings.CutSuffix(row, " | "+promise); isSame {
+			rows[i] = variants + ", `" + variant + "` | " + promise
+			return rows
+		}
+	}
+	return append(rows, "`"+variant+"` | "+promise)
 }
 
 // guaranteesOf describes a target's systems.Promises, by the name of each guarantee.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -43,6 +44,10 @@ func (p *fieldsPage) writeFile(name string, typ reflect.Type) {
 	p.writeObject(stem+": ", typ)
 }
 
+// copiesOfSettings lists the objects whose nested objects repeat a scenario's settings. The page
+// only names their Go types.
+var copiesOfSettings = []string{"plan: target.", "plan: workload."}
+
 // writeObject writes the table of a struct, and then those of the structs that first occur in
 // it. Their headings start with prefix.
 func (p *fieldsPage) writeObject(prefix string, typ reflect.Type) {
@@ -54,11 +59,14 @@ func (p *fieldsPage) writeObject(prefix string, typ reflect.Type) {
 			continue
 		}
 		value := describeValue(field.Type, func(object reflect.Type) string {
+			if p.titles[object] == "" && slices.Contains(copiesOfSettings, prefix) {
+				return "`" + strings.TrimPrefix(object.PkgPath(), "pestle/") + "." + object.Name() + "`"
+			}
 			if p.titles[object] == "" {
 				p.titles[object] = prefix + key
 				nested = append(nested, object)
 			}
-			return anchors("# " + p.titles[object])[0]
+			return "[object](#" + anchors("# " + p.titles[object])[0] + ")"
 		})
 		mark := ""
 		if optional {
@@ -81,20 +89,20 @@ func jsonKey(field reflect.StructField) (key string, optional bool) {
 	return cmp.Or(key, field.Name), strings.Contains(options, "omit")
 }
 
-// describeValue names the JSON type of typ. A struct is a link to the anchor of its table.
-func describeValue(typ reflect.Type, anchorOf func(reflect.Type) string) string {
+// describeValue names the JSON type of typ. describeStruct names a struct.
+func describeValue(typ reflect.Type, describeStruct func(reflect.Type) string) string {
 	if typ == reflect.TypeFor[json.RawMessage]() {
 		return "any value"
 	}
 	switch typ.Kind() {
 	case reflect.Pointer:
-		return describeValue(typ.Elem(), anchorOf)
+		return describeValue(typ.Elem(), describeStruct)
 	case reflect.Slice, reflect.Array:
-		return "list of " + describeValue(typ.Elem(), anchorOf)
+		return "list of " + describeValue(typ.Elem(), describeStruct)
 	case reflect.Map:
-		return "map to " + describeValue(typ.Elem(), anchorOf)
+		return "map to " + describeValue(typ.Elem(), describeStruct)
 	case reflect.Struct:
-		return "[object](#" + anchorOf(typ) + ")"
+		return describeStruct(typ)
 	case reflect.String:
 		return "string"
 	case reflect.Bool:
