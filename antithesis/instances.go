@@ -10,6 +10,7 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/brokerapi"
+	"pestle/internal/runnote"
 )
 
 // This file lets the checker see that a broker has restarted, although the platform reports no fault.
@@ -30,9 +31,9 @@ func (g *commandEnv) noteInstances(ctx context.Context) error {
 			started := cmp.Or(info.StartTimeNS, info.StartTime) // earlier releases and nsqd report only seconds
 			mu.Lock()
 			defer mu.Unlock()
-			note := history.Event{Ev: history.Note, What: history.NoteInstance, Target: broker, Text: strconv.FormatInt(started, 10)}
-			note.T = stream.Now()
-			note.Defer = note.T - asked
+			now := stream.Now()
+			note := runnote.Line[history.Event](runnote.Instance{Broker: broker, ID: strconv.FormatInt(started, 10), Took: now - asked})
+			note.T = now
 			errs = append(errs, g.appendSighting(note))
 		})
 	}

@@ -15,6 +15,7 @@ import (
 	"pestle/history/stream"
 	"pestle/internal/gap"
 	"pestle/internal/rundir"
+	"pestle/internal/runnote"
 	"pestle/internal/setup"
 	"pestle/internal/worlds"
 	"pestle/reports"
@@ -69,7 +70,7 @@ func starvationIn(walk func(func(*history.Event) error) error) (m machineLoad) {
 		}
 		m.length = time.Duration(e.T - origin)
 		if e.Ev == history.Note && e.What == history.NoteStarved {
-			waited[e.Target] += time.Duration(e.Defer)
+			waited[e.Target] += time.Duration(runnote.Read[runnote.Starved](e).For)
 			if waited[e.Target] > m.starved {
 				m.broker, m.starved = e.Target, waited[e.Target]
 			}

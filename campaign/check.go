@@ -17,6 +17,7 @@ import (
 	"pestle/internal/format"
 	"pestle/internal/gap"
 	"pestle/internal/rundir"
+	"pestle/internal/runnote"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/page"
@@ -269,8 +270,10 @@ func (g *configInference) observe(e *history.Event) {
 		}
 	case e.What == history.NoteAssigned:
 		g.stream(e.Topic, e.Channel, e.Src, g.creationTime(e.T))
-	case e.What == history.NoteDeaf, e.What == history.NoteCredit && e.Size == 0:
-		g.away[e.Src] = max(g.away[e.Src], e.Defer)
+	case e.What == history.NoteDeaf:
+		g.away[e.Src] = max(g.away[e.Src], runnote.Read[runnote.Deaf](e).For)
+	case e.What == history.NoteCredit && runnote.Read[runnote.Credit](e).Ready == 0:
+		g.away[e.Src] = max(g.away[e.Src], runnote.Read[runnote.Credit](e).For)
 	case e.Ev == history.Note && e.Topic != "" && e.Channel != "":
 		if !slices.ContainsFunc(g.mentioned, func(s checker.Stream) bool { return s.Topic == e.Topic && s.Channel == e.Channel }) {
 			g.mentioned = append(g.mentioned, checker.Stream{Topic: e.Topic, Channel: e.Channel, Since: g.creationTime(e.T)})

@@ -10,6 +10,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/gap"
+	"pestle/internal/runnote"
 )
 
 // AdminCalls is the name (slug) of the property admin-calls.
@@ -143,8 +144,9 @@ func (c *Checker) adminNote(e *history.Event) error {
 		if p.open != nil {
 			return fmt.Errorf("the administrative call %s has no outcome yet", p.open.name)
 		}
-		p.open = &adminCall{name: strings.Clone(e.Text), began: e.T, replicas: e.Size}
-		p.reduced = p.reduced || e.Size > 0 && e.Size < fullReplicas
+		replicas := runnote.Read[runnote.AdminCall](e).Replicas
+		p.open = &adminCall{name: strings.Clone(e.Text), began: e.T, replicas: replicas}
+		p.reduced = p.reduced || replicas > 0 && replicas < fullReplicas
 		if p.open.disturbs() {
 			c.recoveries.noteOverdue()
 			c.closeWindow(disruptiveCall)
@@ -205,7 +207,7 @@ func (c *Checker) endAdminCall(e *history.Event) {
 		c.faultsChanged()
 		return
 	}
-	answered := e.What == history.NoteAdminDone && e.Held == 0 &&
+	answered := e.What == history.NoteAdminDone && runnote.Read[runnote.AdminDone](e).TimedOut == 0 &&
 		(e.Attempts <= 1 || p.run.onBrokers.any.since(call.began, stalled|networkFault|badDisk) == 0)
 	cause := lateCreate.when(call.name == history.CallCreateTopic) | lateDelete.when(call.name == history.CallDeleteTopic) | latePublish.when(call.name == history.CallPublish)
 	if !answered && e.What != history.NoteAdminRefused && cause != 0 {
@@ -273,13 +275,14 @@ func (p *adminCalls) checkFailure(call *adminCall, e *history.Event) {
 	// The harness's own time starts anew after each fault. TCP's backoff may use up half of it.
 	const ofFaults = anyDisruption &^ (disruptiveCall | connectionLost | machineStall | tcpBackoff)
 	t, all := p.topic(e.Topic), &p.run.onBrokers.any
-	excused := all.since(e.T-e.Defer+noticeLag+1, ofFaults) | all.since(e.T-e.Defer/2, tcpBackoff)
+	waited := runnote.Read[runnote.AdminFailed](e).Waited
+	excused := all.since(e.T-waited+noticeLag+1, ofFaults) | all.since(e.T-waited/2, tcpBackoff)
 	if call.name == history.CallCheckDeleted {
 		excused |= t.since(t.deletedAt, lateCreate|latePublish) // some systems create a topic on publish
 	} else if call.name != history.CallDeleteTopic {
 		excused |= t.since(t.createdAt, lateDelete)
 	}
-	if p.longest = max(p.longest, e.Defer); p.excuse(excused) {
+	if p.longest = max(p.longest, waited); p.excuse(excused) {
 		return
 	}
 	code, what := causeCallFailed, "the call "+call.name+" had not succeeded"
@@ -297,8 +300,8 @@ func (p *adminCalls) checkFailure(call *adminCall, e *history.Event) {
 		what = e.Topic + ": " + what
 	}
 	_, why, _ := strings.Cut(e.Text, ": ")
-	v := newViolation(e, code, "%s at %s, after %s without a fault: %s", what, p.run.at(e.T), duration(e.Defer), why)
-	p.run.unmet(&p.findings, p.run.timeout(e.T-e.Defer, all), always(v), p.run.excuseWithDoubt)
+	v := newViolation(e, code, "%s at %s, after %s without a fault: %s", what, p.run.at(e.T), duration(waited), why)
+	p.run.unmet(&p.findings, p.run.timeout(e.T-waited, all), always(v), p.run.excuseWithDoubt)
 }
 
 func (p *adminCalls) result() rawResult {

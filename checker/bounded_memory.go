@@ -1,6 +1,9 @@
 package checker
 
-import "pestle/history"
+import (
+	"pestle/history"
+	"pestle/internal/runnote"
+)
 
 // BoundedMemory is the name (slug) of the property bounded-memory.
 const BoundedMemory = "bounded-memory"
@@ -56,34 +59,35 @@ type boundedMemory struct {
 const samePoint = 1e9
 
 func (p *boundedMemory) checkSample(broker int, e *history.Event) {
+	sample := runnote.Read[runnote.Memory](e)
 	p.first, p.above, p.latest = grown(p.first, broker), grown(p.above, broker), e.T
-	p.entries = max(p.entries, int64(e.Held))
+	p.entries = max(p.entries, int64(sample.Entries))
 	if p.first[broker] == 0 {
-		p.first[broker] = e.Size + 1
+		p.first[broker] = sample.Bytes + 1
 	} else {
 		p.points++
-		p.most = max(p.most, int64(e.Size+1-p.first[broker]))
+		p.most = max(p.most, int64(sample.Bytes+1-p.first[broker]))
 	}
 	before := p.above[broker]
-	p.above[broker] = p.checkLimits(broker, e)
+	p.above[broker] = p.checkLimits(broker, sample, e)
 	if before != nil && p.above[broker] != nil {
 		p.add(*before)
 	}
 }
 
 // checkLimits returns a violation if a memory sample exceeds a limit, and nil otherwise.
-func (p *boundedMemory) checkLimits(broker int, e *history.Event) *Violation {
+func (p *boundedMemory) checkLimits(broker int, sample runnote.Memory, e *history.Event) *Violation {
 	first := p.first[broker] - 1
 	switch {
-	case p.run.cfg.Memory > 0 && int64(e.Size-first) > p.run.cfg.Memory:
+	case p.run.cfg.Memory > 0 && int64(sample.Bytes-first) > p.run.cfg.Memory:
 		v := newViolation(e, causeMemoryGrows,
 			"%s used %s of memory when it was first idle, and %s when it was idle at %s; the plan allows a growth of %s",
-			e.Target, byteSize(int64(first)), byteSize(int64(e.Size)), p.run.at(e.T), byteSize(p.run.cfg.Memory))
+			e.Target, byteSize(int64(first)), byteSize(int64(sample.Bytes)), p.run.at(e.T), byteSize(p.run.cfg.Memory))
 		return &v
-	case p.run.cfg.Entries > 0 && e.Held > p.run.cfg.Entries:
+	case p.run.cfg.Entries > 0 && sample.Entries > p.run.cfg.Entries:
 		v := newViolation(e, causeTablesGrow,
 			"%s had %d entries in its internal tables at %s, when no message was queued or in flight; its topics, channels, clients and peers account for only %d",
-			e.Target, e.Held, p.run.at(e.T), p.run.cfg.Entries)
+			e.Target, sample.Entries, p.run.at(e.T), p.run.cfg.Entries)
 		return &v
 	}
 	return nil

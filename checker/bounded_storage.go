@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // BoundedStorage is the name (slug) of the property bounded-storage.
@@ -59,9 +60,10 @@ type boundedStorage struct {
 }
 
 func (p *boundedStorage) checkSample(e *history.Event) {
+	used := int64(runnote.Read[runnote.Storage](e).Bytes)
 	needed, going := p.run.needed()
 	needed = max(needed, p.run.keeping.bytes)
-	beyond := int64(e.Size) - liveAmplification*needed - finishedAmplification*going
+	beyond := used - liveAmplification*needed - finishedAmplification*going
 	p.samples++
 	recent := p.run.onWorkload.since(e.T-2*settleTime, discarded) // Files of a recently discarded channel may still be being deleted.
 	if recent == 0 {
@@ -70,7 +72,7 @@ func (p *boundedStorage) checkSample(e *history.Event) {
 	if p.run.cfg.Storage > 0 && beyond > p.run.cfg.Storage {
 		p.addUnless(recent, newViolation(e, causeFilesGrow,
 			"%s used %s of disk space at %s, although it held only %s of unfinished and %s of recently finished messages",
-			e.Target, byteSize(int64(e.Size)), p.run.at(e.T), byteSize(needed), byteSize(going)))
+			e.Target, byteSize(used), p.run.at(e.T), byteSize(needed), byteSize(going)))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // Names of the reachability claims. A claim is a "sometimes" assertion: a situation that
@@ -48,12 +49,13 @@ type claims struct {
 }
 
 func (c *claims) recordHousekeeping(e *history.Event) {
+	n := runnote.Read[runnote.Housekeeping](e)
 	names := HousekeepingClaims()
-	if i := slices.Index(names, e.Text); i >= 0 {
+	if i := slices.Index(names, n.Activity); i >= 0 {
 		if c.housekeeping == nil {
 			c.housekeeping = map[string]int64{}
 		}
-		c.housekeeping[names[i]] += int64(e.Size)
+		c.housekeeping[names[i]] += int64(n.Times)
 	}
 }
 

@@ -1,6 +1,9 @@
 package checker
 
-import "pestle/history"
+import (
+	"pestle/history"
+	"pestle/internal/runnote"
+)
 
 // ConfirmedFinish is the name (slug) of the property confirmed-finish.
 const ConfirmedFinish = "confirmed-finish"
@@ -62,10 +65,11 @@ func (p *confirmedFinish) recordConfirmation(s *stream, e *history.Event) {
 }
 
 func (p *confirmedFinish) consumed(s *stream, e *history.Event) {
-	if e.Defer == 0 {
+	sinceAsked := runnote.SinceAsked(e)
+	if sinceAsked == 0 {
 		return // The time of the request is unknown.
 	}
-	key, asked := copyIn(s, e), e.T-e.Defer
+	key, asked := copyIn(s, e), e.T-sinceAsked
 	at := max(p.recent[key], p.older[key])
 	if at == 0 || at >= asked {
 		return

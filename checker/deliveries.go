@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // consume checks the delivery of one message to a consumer. malformed means that the body
@@ -156,8 +157,8 @@ func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker i
 	d.late = broker != d.broker || int32(e.Attempts) < d.attempts
 	earlierDue := cmp.Or(d.due, c.run.leaseEnd(d.leased))
 	d.leased, d.rivalDue = came, 0
-	if e.Defer > 0 && !c.cfg.Exact { // The message timeout may have started as soon as the consumer asked for the message.
-		asked := max(sent, e.T-e.Defer)
+	if sinceAsked := runnote.SinceAsked(e); sinceAsked > 0 && !c.cfg.Exact { // The message timeout may have started as soon as the consumer asked for the message.
+		asked := max(sent, e.T-sinceAsked)
 		d.leased = min(came, asked+transitAllowance(c.run.lease()))
 	}
 	if c.run.onPath(causesRedelivery, deliveryPath{by, broker, came - noticeLag}) != 0 { // A fault or lost connection may have delayed the delivery, so its message timeout may have started earlier.

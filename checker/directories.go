@@ -8,6 +8,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // confirmAfter is how long a directory's answers must stay wrong, in ns. The harness records
@@ -181,15 +182,16 @@ type answer struct {
 
 // check handles a NoteListed.
 func (s *directories) check(e *history.Event) error {
-	d := s.named(e.Target)
+	n := runnote.Read[runnote.Listed](e)
+	d := s.named(n.Directory)
 	if d == nil {
-		return fmt.Errorf("%.40q was not declared as a directory", e.Target)
+		return fmt.Errorf("%.40q was not declared as a directory", n.Directory)
 	}
-	names := strings.Fields(e.Text)
+	names := strings.Fields(n.Brokers)
 	s.truth.checkAddresses(d, names, e)
 	for i, b := range s.brokers {
 		d.entries = grown(d.entries, i)
-		a := answer{&d.entries[i], d, b, e.T - e.Defer, slices.Contains(names, b.name)}
+		a := answer{&d.entries[i], d, b, e.T - n.Took, slices.Contains(names, b.name)}
 		mustList, stale := s.mustList(a), s.truth.isStale(a)
 		missing := !a.listed && mustList
 		wrong := missing || a.listed && stale

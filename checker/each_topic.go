@@ -7,6 +7,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/runnote"
 	"pestle/internal/sidetopic"
 )
 
@@ -104,7 +105,7 @@ func (p *eachTopic) declare(e *history.Event) error {
 		p.lostPower = map[string]int64{}
 		p.replaced = map[string]int64{}
 	}
-	if e.Topic == "" || p.byName[e.Topic] != nil || e.Size < 1 {
+	if e.Topic == "" || p.byName[e.Topic] != nil || runnote.Read[runnote.TopicDeclared](e).Replicas < 1 {
 		return fmt.Errorf("a side topic must be declared once, with a name and a number of replicas")
 	}
 	t := newJudgedTopic(p, e)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 	"pestle/internal/sidetopic"
 )
 
@@ -148,11 +149,12 @@ func (t *judgedTopic) describe(messages []*topicMessage) string {
 
 // checkDrained checks that a consumer has finished every message that it was owed.
 func (t *judgedTopic) checkDrained(e *history.Event) error {
+	inVain := runnote.Read[runnote.TopicWait](e).InVain
 	number, err := laneOf(e)
 	if err != nil {
 		return err
 	}
-	if e.Defer == 0 {
+	if inVain == 0 {
 		t.drained++
 	}
 	lane := &t.life.lanes[number]
@@ -167,7 +169,7 @@ func (t *judgedTopic) checkDrained(e *history.Event) error {
 		switch {
 		case m.finishingAt > lane.rewoundAt:
 			t.of.checked++
-		case !t.of.excuse(t.lossExcuse(m) | lateFinish | t.lateResets[number].since(lane.mayRewindAt, lateRequest).when(e.Defer > 0)):
+		case !t.of.excuse(t.lossExcuse(m) | lateFinish | t.lateResets[number].since(lane.mayRewindAt, lateRequest).when(inVain > 0)):
 			missing = append(missing, m)
 		}
 	}
@@ -176,10 +178,10 @@ func (t *judgedTopic) checkDrained(e *history.Event) error {
 	}
 	t.of.checked += int64(len(missing))
 	detail := fmt.Sprintf("the consumer of lane %s did not get %s", e.Channel, t.describe(missing))
-	if e.Defer == 0 {
+	if inVain == 0 {
 		t.suspect(0, missing[0], causeTopicWithholds, "%s; it had no backlog at %s", detail, t.of.run.at(e.T))
 	} else if !slices.Contains(t.reported, causeTopicWithholds) {
-		t.judgeWait(e, t.violation(missing[0], causeTopicWithholds, fmt.Sprintf("%s, in the %s before %s", detail, duration(e.Defer), t.of.run.at(e.T))))
+		t.judgeWait(e, t.violation(missing[0], causeTopicWithholds, fmt.Sprintf("%s, in the %s before %s", detail, duration(inVain), t.of.run.at(e.T))))
 	}
 	return nil
 }
@@ -187,8 +189,9 @@ func (t *judgedTopic) checkDrained(e *history.Event) error {
 // checkWait checks something that the harness has stopped waiting for. The format takes what that
 // was, for how long, and until when.
 func (t *judgedTopic) checkWait(e *history.Event, code, format string) {
+	wait := runnote.Read[runnote.TopicWait](e)
 	r := t.of.run
-	what, why, _ := strings.Cut(e.Text, ": ")
+	what, why, _ := strings.Cut(wait.Detail, ": ")
 	// Three replicas must work without a damaged broker, whose own replica may stay behind.
 	damage := r.onBrokers.any.since(r.origin, dataDamaged).when(t.fewest < fullReplicas || code == causeTopicLagsBehind)
 	by := t.lateDeletions.since(t.life.began, lateDelete) | t.copiesLost(r.origin) | damage
@@ -196,15 +199,16 @@ func (t *judgedTopic) checkWait(e *history.Event, code, format string) {
 		by |= t.lateResets[lane].since(t.life.lanes[lane].mayRewindAt, lateRequest)
 	}
 	if !t.of.excuse(by) && !slices.Contains(t.reported, code) {
-		t.judgeWait(e, t.violation(nil, code, fmt.Sprintf(format, what, duration(e.Defer), r.at(e.T))+": "+why))
+		t.judgeWait(e, t.violation(nil, code, fmt.Sprintf(format, what, duration(wait.InVain), r.at(e.T))+": "+why))
 	}
 }
 
 // judgeWait reports a violation, unless a fault, an absent broker or a slow machine took up the time that
 // the harness waited.
 func (t *judgedTopic) judgeWait(e *history.Event, v Violation) {
-	r, since := t.of.run, e.T-min(e.Defer, e.T)
-	if t.of.excuse(connectionLost.when(len(t.of.absent) > 0) | r.onBrokers.any.since(e.T-e.Defer/2, gone|processStalled|networkFault|badDisk)) {
+	inVain := runnote.Read[runnote.TopicWait](e).InVain
+	r, since := t.of.run, e.T-min(inVain, e.T)
+	if t.of.excuse(connectionLost.when(len(t.of.absent) > 0) | r.onBrokers.any.since(e.T-inVain/2, gone|processStalled|networkFault|badDisk)) {
 		return
 	}
 	t.reported = append(t.reported, v.Code)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 	"pestle/internal/sidetopic"
 )
 
@@ -74,8 +75,9 @@ type topicMessage struct {
 }
 
 func newJudgedTopic(of *eachTopic, e *history.Event) *judgedTopic {
+	n := runnote.Read[runnote.TopicDeclared](e)
 	return &judgedTopic{
-		of: of, name: strings.Clone(e.Topic), traits: strings.Fields(strings.Clone(e.Text)), fewest: e.Size, fewestAtStart: e.Size,
+		of: of, name: strings.Clone(e.Topic), traits: strings.Fields(strings.Clone(n.Traits)), fewest: n.Replicas, fewestAtStart: n.Replicas,
 		rules: map[string]bool{}, messages: map[string]*topicMessage{}, life: &topicLife{began: e.T},
 	}
 }
@@ -100,8 +102,9 @@ func positionOf(e *history.Event) (int64, error) {
 func (t *judgedTopic) note(e *history.Event) error {
 	switch e.What {
 	case sidetopic.NoteRule:
-		t.rules[strings.Clone(e.Text)] = true
-		t.limit = max(t.limit, int64(e.Size))
+		n := runnote.Read[runnote.TopicRule](e)
+		t.rules[strings.Clone(n.Rule)] = true
+		t.limit = max(t.limit, int64(n.Number))
 		return nil
 	case sidetopic.NoteSent:
 		return t.recordSend(e)
@@ -192,7 +195,7 @@ func (t *judgedTopic) recordOutcome(e *history.Event) error {
 	}
 	switch request.Text {
 	case sidetopic.Scale:
-		t.fewest = min(t.fewest, max(1, request.Size))
+		t.fewest = min(t.fewest, max(1, runnote.Read[runnote.TopicRequest](request).Replicas))
 		if e.What == sidetopic.NoteUnknown { // It may be executed after a re-creation.
 			t.fewestAtStart = t.fewest
 		}

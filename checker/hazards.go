@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // This file derives the hazards from the history. outages.go has the evidence of those that end a
@@ -85,7 +86,7 @@ func (h *hazards) note(e *history.Event) {
 	case history.NoteRestarted:
 		h.outages.restarted(h.run.brokers.of(e.Target))
 	case history.NoteLeads, history.NoteLeader:
-		h.failovers.led(e.Size, h.run.brokers.of(e.Target), h.replicas.moving == nil)
+		h.failovers.led(runnote.Read[runnote.Leads](e).Group, h.run.brokers.of(e.Target), h.replicas.moving == nil)
 	case history.NoteMetMessages:
 		h.outages.metMessages(e)
 	case history.NoteInstance:

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // LastValue is the name (slug) of the property last-value.
@@ -225,8 +226,9 @@ func (p *lastValue) recordUnread(e *history.Event) {
 	case e.What == history.NoteKeysUnreadable:
 		p.doubt = cmp.Or(p.doubt, what+" could not be read: "+e.Text)
 	default:
-		v := Violation{T: e.T, Code: causeStoreStuck, Detail: fmt.Sprintf("after the faults, %s did not take a write in the %s before %s: %s", what, duration(e.Defer), p.run.at(e.T), e.Text)}
-		p.run.unmet(&p.findings, p.run.timeout(e.T-min(e.Defer, e.T), &p.run.onBrokers.any), always(v), p.run.excuseWithDoubt)
+		waited := runnote.Read[runnote.KeysStuck](e).Waited
+		v := Violation{T: e.T, Code: causeStoreStuck, Detail: fmt.Sprintf("after the faults, %s did not take a write in the %s before %s: %s", what, duration(waited), p.run.at(e.T), e.Text)}
+		p.run.unmet(&p.findings, p.run.timeout(e.T-min(waited, e.T), &p.run.onBrokers.any), always(v), p.run.excuseWithDoubt)
 	}
 }
 

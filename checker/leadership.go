@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // In some systems any broker delivers: it relays the messages of the partition's leader, and
@@ -25,7 +26,8 @@ type groupLeader struct{ group, broker int }
 // recordLeader handles a NoteLeads event.
 func (r *run) recordLeader(e *history.Event) {
 	l := &r.leadership
-	now := groupLeader{e.Size, r.brokers.of(e.Target)}
+	n := runnote.Read[runnote.Leads](e)
+	now := groupLeader{n.Group, r.brokers.of(n.Broker)}
 	i := slices.IndexFunc(l.leaders, func(x groupLeader) bool { return x.group == now.group })
 	if i < 0 {
 		l.leaders = append(l.leaders, now) // The first leader takes over from nobody.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // operation records the start or end of an operator procedure, such as a rolling upgrade.
@@ -36,10 +37,11 @@ func (c *Checker) operation(e *history.Event) error {
 // membership records that a broker is about to join or leave the cluster, or has done so.
 // Meanwhile it may close connections and refuse requests.
 func (c *Checker) membership(e *history.Event) error {
-	if e.Target == "" || e.Size < 1 {
+	voters := runnote.Read[runnote.Membership](e).Voters
+	if e.Target == "" || voters < 1 {
 		return fmt.Errorf("a membership note must have a target and a size")
 	}
-	c.run.voters = e.Size
+	c.run.voters = voters
 	broker := c.run.brokers.of(e.Target)
 	c.run.changes = grown(c.run.changes, broker)
 	if e.What != history.NoteChanging {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // recordExit records that a process exited or restarted.
@@ -94,7 +95,7 @@ func (c *Checker) note(e *history.Event) error {
 	case history.NoteStarved:
 		c.recordStarvation(e)
 	case history.NoteSettled:
-		c.run.neighbourSetup = e.Defer
+		c.run.neighbourSetup = runnote.Read[runnote.Settled](e).Took
 	case history.NoteMemory:
 		c.memory.checkSample(c.run.brokers.of(e.Target), e)
 	case history.NoteStorage:
@@ -107,13 +108,14 @@ func (c *Checker) note(e *history.Event) error {
 		return c.recordResponse(e)
 	case history.NoteCredit:
 		if by != nil {
-			by.credit = credit{known: true, count: int64(e.Size), since: e.T}
+			n := runnote.Read[runnote.Credit](e)
+			by.credit = credit{known: true, count: int64(n.Ready), since: e.T}
 			for _, s := range by.streams {
 				s.answered = e.T // The consumer may have been unable to take messages until now.
 			}
-			if e.Size == 0 {
-				by.grant(resting, e.T, e.T+e.Defer)
-				c.consuming.recordBreak(by, e.Defer)
+			if n.Ready == 0 {
+				by.grant(resting, e.T, e.T+n.For)
+				c.consuming.recordBreak(by, n.For)
 			}
 		}
 	case history.NoteHungUp:
@@ -131,7 +133,7 @@ func (c *Checker) note(e *history.Event) error {
 		}
 	case history.NoteDeaf:
 		if by != nil {
-			by.grant(notReading, e.T, e.T+e.Defer)
+			by.grant(notReading, e.T, e.T+runnote.Read[runnote.Deaf](e).For)
 		}
 	case history.NoteAssigned, history.NoteCommitted:
 		return c.progress(e)
@@ -184,7 +186,7 @@ func (c *Checker) note(e *history.Event) error {
 	case history.NoteReplicasKeep:
 		c.run.keeping = keptMessages{declared: true, channel: strings.Clone(e.Channel)}
 	case history.NoteRebooted:
-		c.run.failedBoot = e.Defer
+		c.run.failedBoot = runnote.Read[runnote.Rebooted](e).After
 	case history.NoteLeftOver:
 		c.leftOver(e)
 	case history.NoteLogged:

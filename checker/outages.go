@@ -7,6 +7,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // This file decides whether a broker's crash has put a message at risk. It has if the message was
@@ -221,7 +222,7 @@ func (o *outages) sighted(e *history.Event) {
 	if o.instances == nil {
 		o.instances = map[string]instance{}
 	}
-	asked := e.T - e.Defer
+	asked := e.T - runnote.Read[runnote.Instance](e).Took
 	last, known := o.instances[e.Target]
 	if asked < last.seenAt { // The answer has been overtaken by a later one.
 		return

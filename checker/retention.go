@@ -7,6 +7,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // Retention holds the limits beyond which a topic may discard its oldest messages, whether
@@ -24,7 +25,7 @@ type Retention struct {
 
 // Event returns the history note that declares r as the retention of a topic.
 func (r Retention) Event(topic string) history.Event {
-	return history.Event{Ev: history.Note, What: history.NoteRetention, Topic: topic, Defer: r.Age, Size: int(r.Bytes), Held: int(r.Messages)}
+	return runnote.Line[history.Event](runnote.Retention{Topic: topic, Age: r.Age, Bytes: int(r.Bytes), Messages: int(r.Messages)})
 }
 
 const (
@@ -68,10 +69,11 @@ type expiry struct {
 
 // declareRetention handles a history.NoteRetention event.
 func (r *run) declareRetention(e *history.Event) error {
-	if e.Topic == "" || e.Defer < 0 || e.Size < 0 || e.Held < 0 {
+	n := runnote.Read[runnote.Retention](e)
+	if n.Topic == "" || n.Age < 0 || n.Bytes < 0 || n.Messages < 0 {
 		return fmt.Errorf("a retention note must have a topic and no negative limit")
 	}
-	r.topicNamed(e.Topic).expiry = &expiry{Retention: Retention{Age: e.Defer, Bytes: int64(e.Size), Messages: int64(e.Held)}}
+	r.topicNamed(n.Topic).expiry = &expiry{Retention: Retention{Age: n.Age, Bytes: int64(n.Bytes), Messages: int64(n.Messages)}}
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"pestle/checker/internal/finding"
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // This file grants the excuses for which the test machine is to blame. They extend deadlines;
@@ -40,7 +41,8 @@ func (r *run) detectMachineStall(e *history.Event) {
 
 // recordStarvation handles a note that a broker waited for CPU.
 func (c *Checker) recordStarvation(e *history.Event) {
-	broker, from := c.run.brokers.of(e.Target), e.T-max(0, min(e.Defer, e.T))
+	n := runnote.Read[runnote.Starved](e)
+	broker, from := c.run.brokers.of(n.Broker), e.T-max(0, min(n.For, e.T))
 	c.run.onBrokers.of(broker).grant(cpuStarved, from, e.T)
 	if c.workloadNeeds(broker) || c.run.onMajority(from-noticeLag, cpuStarved) != 0 {
 		c.run.onWorkload.grant(cpuStarved, from, e.T)

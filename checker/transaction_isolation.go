@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // TransactionIsolation is the name (slug) of the property transaction-isolation.
@@ -117,7 +118,7 @@ func (p *transactionIsolation) read(by *producer, e *history.Event) {
 		t.reads = append(t.reads, storedCopy{e.ID, e.Pos})
 	}
 	if access.reader == nil {
-		access.reader, access.read = t, sighting{at: e.T - e.Defer, consumer: t.String(), broker: e.Target, pos: e.Pos}
+		access.reader, access.read = t, sighting{at: e.T - runnote.Read[runnote.TransactionStep](e).Ago, consumer: t.String(), broker: e.Target, pos: e.Pos}
 	}
 }
 
@@ -128,7 +129,7 @@ func (p *transactionIsolation) committing(by *producer, m *message, e *history.E
 		return
 	}
 	t, access := p.lookUp(by, e)
-	asked := e.T - e.Defer
+	asked := e.T - runnote.Read[runnote.TransactionStep](e).Ago
 	p.writes++
 	access.writer, m.written = t, &sighting{at: asked, broker: e.Target, pos: e.Pos}
 	read, code, anomaly, cycle := access.read, causeReadBeforeCommit, "dirty read", ""

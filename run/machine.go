@@ -7,6 +7,7 @@ import (
 	"pestle/history"
 	"pestle/history/random"
 	"pestle/internal/gap"
+	"pestle/internal/runnote"
 	"pestle/run/internal/services/inputs"
 	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
@@ -420,7 +421,7 @@ func (m *Machine) do(e Effect) {
 // record appends a line to the harness's history.
 func (m *Machine) record(e history.Event) {
 	m.lastWrite = m.now
-	e.Defer = max(0, e.Defer) // activeTime can go back, and a history has no negative durations
+	runnote.ClampDuration(&e) // activeTime can go back
 	m.do(Effect{Kind: Write, Line: e})
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // This file tracks the cluster's membership. It keeps faults and operator procedures from
@@ -108,5 +109,5 @@ func (m *Machine) noteChanging(p *process) { m.noteChanged(history.NoteChanging,
 
 // noteChanged writes a change of p's membership to the history, with the number of voters.
 func (m *Machine) noteChanged(what string, p *process) {
-	m.record(history.Event{Ev: history.Note, What: what, Target: p.Name, Size: max(1, m.countVoters())})
+	m.record(runnote.Line[history.Event](runnote.Membership{What: what, Broker: p.Name, Voters: max(1, m.countVoters())}))
 }

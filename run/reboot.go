@@ -5,6 +5,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // This file gives a new cluster that does not form one more start. Some releases occasionally fail
@@ -26,7 +27,7 @@ func (m *Machine) restartCluster(why string) bool {
 	m.reboot.used = true
 	wasted := m.activeTime() - m.reboot.began
 	m.boot -= wasted // it says nothing about the machine's speed
-	m.record(history.Event{Ev: history.Note, What: history.NoteRebooted, Defer: wasted, Text: why})
+	m.record(runnote.Line[history.Event](runnote.Rebooted{After: wasted, Why: why}))
 	for _, p := range m.processes {
 		if p.Role == faults.Broker && p.running {
 			p.rebooting = true

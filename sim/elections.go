@@ -1,6 +1,9 @@
 package sim
 
-import "pestle/history"
+import (
+	"pestle/history"
+	"pestle/internal/runnote"
+)
 
 // noteLeadership writes a note to the history for each group of the workload's topic that
 // the broker leads in a term that has no note yet.
@@ -18,7 +21,7 @@ func (b *broker) noteLeadership() {
 				b.record.terms = map[uint32]uint64{}
 			}
 			b.record.terms[x.Group] = v.Term
-			b.world.note(history.Event{Ev: history.Note, What: history.NoteLeads, Target: b.name, Size: int(x.Group)})
+			b.world.note(runnote.Line[history.Event](runnote.Leads{Broker: b.name, Group: int(x.Group)}))
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 	"pestle/sim/invariant"
 )
 
@@ -96,9 +97,9 @@ func (x *share) follow(e *history.Event, msgTimeout int64) {
 	case e.What == history.NoteForgot, e.What == history.NoteHungUp:
 		x.unanswered, x.busyUntil = max(0, x.unanswered-1), max(x.busyUntil, e.T+msgTimeout)
 	case e.What == history.NoteDeaf:
-		x.busyUntil = max(x.busyUntil, e.T+e.Defer)
+		x.busyUntil = max(x.busyUntil, e.T+runnote.Read[runnote.Deaf](e).For)
 	case e.What == history.NoteCredit:
-		x.noCredit = e.Size == 0
+		x.noCredit = runnote.Read[runnote.Credit](e).Ready == 0
 	case e.What == history.NoteConnected:
 		x.heard[e.Target] = e.T
 	case e.What == history.NoteDisconnected:

@@ -8,6 +8,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/random"
+	"pestle/internal/runnote"
 	"pestle/run"
 	"pestle/scenarios"
 )
@@ -269,7 +270,7 @@ func (w *world) recordMemory() {
 	for _, b := range w.brokers {
 		if b.ready {
 			bytes, entries := w.footprint(b.core)
-			w.note(history.Event{Ev: history.Note, What: history.NoteMemory, Target: b.name, Size: int(bytes), Held: entries})
+			w.note(runnote.Line[history.Event](runnote.Memory{Broker: b.name, Bytes: int(bytes), Entries: entries}))
 		}
 	}
 }
@@ -287,7 +288,7 @@ func (w *world) recordStorage() {
 			size += n
 		}
 		if b.ready {
-			w.note(history.Event{Ev: history.Note, What: history.NoteStorage, Target: b.name, Size: int(size)})
+			w.note(runnote.Line[history.Event](runnote.Storage{Broker: b.name, Bytes: int(size)}))
 		}
 	}
 }

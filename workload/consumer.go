@@ -7,6 +7,7 @@ import (
 
 	"pestle/history"
 	"pestle/history/random"
+	"pestle/internal/runnote"
 )
 
 // ConsumerConfig configures one consumer: its part of the plan, plus settings of the whole
@@ -144,7 +145,7 @@ func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
 	seen := line
 	seen.Attempts, seen.Size, seen.Held = d.Attempts, len(m.Payload), d.Held
 	if d.AskedAt > 0 {
-		seen.Defer = max(0, now-d.AskedAt)
+		runnote.SetSinceAsked(&seen, max(0, now-d.AskedAt))
 	}
 	if d.Overrun {
 		over := line

@@ -1,6 +1,9 @@
 package workload
 
-import "pestle/history"
+import (
+	"pestle/history"
+	"pestle/internal/runnote"
+)
 
 // EventKind is the type of an Event. It determines which fields are set.
 type EventKind uint8
@@ -152,6 +155,10 @@ func (p *recorder) write(now int64, e history.Event, fx *Effects) {
 func (p *recorder) note(now int64, what string, e history.Event, fx *Effects) {
 	e.Ev, e.What = history.Note, what
 	p.write(now, e, fx)
+}
+
+func (p *recorder) record(now int64, n runnote.Note, fx *Effects) {
+	p.write(now, runnote.Line[history.Event](n), fx)
 }
 
 func (p *recorder) tick(now int64, fx *Effects) {

@@ -6,6 +6,7 @@ import (
 
 	"pestle/history"
 	"pestle/history/random"
+	"pestle/internal/runnote"
 )
 
 const (
@@ -174,7 +175,7 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 		if e.Kind == EvCommitting {
 			what = history.NoteCommitting
 		}
-		p.recorder.note(now, what, history.Event{ID: e.ID.String(), Try: e.Try, Pos: e.Position, Target: e.Target, Defer: max(0, now-e.At)}, fx)
+		p.recorder.record(now, runnote.TransactionStep{What: what, Transaction: e.Try, Message: e.ID.String(), Position: e.Position, Broker: e.Target, Ago: max(0, now-e.At)}, fx)
 	case EvSilence:
 		p.silent = silence{from: now, until: e.Until}
 		p.nextStart = p.silent.adjustStart(p.nextStart, p.number == 1)

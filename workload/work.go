@@ -5,6 +5,7 @@ import (
 
 	"pestle/history"
 	"pestle/history/random"
+	"pestle/internal/runnote"
 )
 
 // LongestWork is the longest time that a consumer holds a delivery, as a multiple of the
@@ -174,13 +175,13 @@ func (c *Consumer) runDue(now int64, fx *Effects) {
 			change = Effect{Kind: FxLeave, Deadline: c.readyAt}
 		}
 		change.Count = int(c.ready)
-		c.recorder.note(now, history.NoteCredit, history.Event{Channel: c.cfg.Channel, Size: int(c.ready), Defer: c.readyAt - now}, fx)
+		c.recorder.record(now, runnote.Credit{Channel: c.cfg.Channel, Ready: int(c.ready), For: c.readyAt - now}, fx)
 		fx.add(change)
 	}
 	if c.pauseAt <= now {
 		until := now + c.rng.Between(1, c.plan.DeafFor)
 		c.pauseAt = until + c.plan.DeafEvery
-		c.recorder.note(now, history.NoteDeaf, history.Event{Channel: c.cfg.Channel, Defer: until - now}, fx)
+		c.recorder.record(now, runnote.Deaf{Channel: c.cfg.Channel, For: until - now}, fx)
 		fx.add(Effect{Kind: FxPause, Deadline: until})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/systems"
@@ -88,7 +89,7 @@ func (l *runner) abandonTask(waited int64) {
 	switch {
 	case t.open == nil:
 	case waited > 0:
-		t.closeCall(history.Event{What: history.NoteAdminFailed, Defer: waited}, t.problem)
+		t.closeCall(runnote.Line[history.Event](runnote.AdminFailed{Waited: waited}), t.problem)
 	default:
 		t.closeCall(history.Event{What: history.NoteAdminAbandoned}, t.problem)
 	}
@@ -130,17 +131,17 @@ func (t *task) perform(c call) error {
 	t.onLoop(func() {
 		t.calls++
 		t.open, t.problem = &history.Event{Try: t.calls, Topic: c.topic, Text: c.name}, "no broker has answered"
-		t.noteCall(history.Event{What: history.NoteAdminCall, Size: c.replicas}, "")
+		t.noteCall(runnote.Line[history.Event](runnote.AdminCall{Replicas: c.replicas}), "")
 	})
 	done, err := t.request(c)
 	if err != nil {
-		t.onLoop(func() { t.closeCall(history.Event{What: history.NoteAdminRefused, Target: done.Target}, err.Error()) })
+		t.onLoop(func() { t.closeCall(history.Event{What: history.NoteAdminRefused, Target: done.Broker}, err.Error()) })
 		return err
 	}
 	t.onLoop(func() {
 		if c.pending != nil {
 			t.problem = "its effect could not be checked"
-			t.noteCall(history.Event{What: history.NoteAdminAccepted, Target: done.Target}, "")
+			t.noteCall(history.Event{What: history.NoteAdminAccepted, Target: done.Broker}, "")
 		}
 		t.enqueue(run.Event{Kind: run.Accepted, Ref: t.ref})
 	})
@@ -153,23 +154,22 @@ func (t *task) perform(c call) error {
 		t.retryLater(why)
 	}
 	t.onLoop(func() {
-		t.closeCall(done, "")
+		t.closeCall(runnote.Line[history.Event](done), "")
 		t.enqueue(run.Event{Kind: run.Progressed, Ref: t.ref})
 	})
 	return t.ctx.Err()
 }
 
 // request repeats a call's request until it succeeds or is refused. It returns the
-// NoteAdminDone that describes the attempts.
-func (t *task) request(c call) (done history.Event, err error) {
-	done.What = history.NoteAdminDone
+// note that describes the attempts.
+func (t *task) request(c call) (done runnote.AdminDone, err error) {
 	for t.ctx.Err() == nil {
 		n := t.ask[done.Attempts%len(t.ask)]
-		done.Attempts, done.Target = done.Attempts+1, n.Name
+		done.Attempts, done.Broker = done.Attempts+1, n.Name
 		ctx, cancel := wait.WithTimeout(t.ctx, attemptWithin)
 		err := c.request(ctx, n)
 		if err != nil && (ctx.Err() != nil || isTimeout(err)) {
-			done.Held++
+			done.TimedOut++
 		}
 		cancel()
 		if err == nil || errors.Is(err, systems.ErrUnsupported) || c.refusable && errors.Is(err, systems.ErrRefused) {

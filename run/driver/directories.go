@@ -8,6 +8,7 @@ import (
 
 	"pestle/history"
 	"pestle/history/stream"
+	"pestle/internal/runnote"
 	"pestle/internal/wait"
 	"pestle/systems"
 )
@@ -60,7 +61,9 @@ func (l *runner) watchDirectory(system systems.Discoverable, d systems.Directory
 		slices.Sort(listed)
 		l.post(func() {
 			now := stream.Now()
-			l.check(l.history.note(history.Event{T: now, Ev: history.Note, What: history.NoteListed, Target: d.Name, Text: strings.Join(listed, " "), Defer: now - asked}))
+			e := runnote.Line[history.Event](runnote.Listed{Directory: d.Name, Brokers: strings.Join(listed, " "), Took: now - asked})
+			e.T = now
+			l.check(l.history.note(e))
 		})
 	}
 }

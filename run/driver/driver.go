@@ -26,6 +26,7 @@ import (
 	"pestle/internal/gap"
 	"pestle/internal/runclock"
 	"pestle/internal/rundir"
+	"pestle/internal/runnote"
 	"pestle/internal/setup"
 	"pestle/internal/wait"
 	"pestle/run"
@@ -438,7 +439,7 @@ func (l *runner) observe(e history.Event) {
 	l.machine.Observe(stream.Now(), e)
 	l.inspectIfStuck(e)
 	if e.What == history.NoteStarved {
-		l.starved += time.Duration(e.Defer)
+		l.starved += time.Duration(runnote.Read[runnote.Starved](&e).For)
 	}
 	if e.Ev == history.Fail || e.Ev == history.Unknown {
 		l.firstStart.refusal = e.Text

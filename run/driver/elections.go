@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 	"pestle/internal/wait"
 	"pestle/systems"
 )
@@ -32,7 +33,7 @@ func (l *runner) watchLeadership(n systems.Node) {
 			if !noted[x] {
 				noted[x] = true
 				l.post(func() {
-					l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteLeads, Target: n.Name, Size: int(x.Group)}))
+					l.check(l.history.note(runnote.Line[history.Event](runnote.Leads{Broker: n.Name, Group: int(x.Group)})))
 				})
 			}
 		}

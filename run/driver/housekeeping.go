@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 	"pestle/internal/wait"
 	"pestle/systems"
 )
@@ -72,7 +73,7 @@ func (l *runner) noteHousekeeping(n systems.Node, pid int, watches []*fileWatch)
 	for _, w := range watches {
 		first := w.seen == nil
 		if count := w.countNew(data, pid); first || count > 0 && progress.Faults > 0 {
-			l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteHousekeeping, Target: n.Name, Text: w.Claim, Size: count}))
+			l.check(l.history.note(runnote.Line[history.Event](runnote.Housekeeping{Broker: n.Name, Activity: w.Claim, Times: count})))
 		}
 	}
 }

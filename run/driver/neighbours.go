@@ -8,6 +8,7 @@ import (
 
 	"pestle/faults/proctree"
 	"pestle/history"
+	"pestle/internal/runnote"
 	"pestle/internal/wait"
 	"pestle/systems"
 	"pestle/systems/target"
@@ -31,7 +32,7 @@ func (l *runner) setUpNeighbours(nodes []systems.Node) (took int64) {
 	}
 	took = int64(time.Since(began))
 	l.post(func() {
-		l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteSettled, Defer: took}))
+		l.check(l.history.note(runnote.Line[history.Event](runnote.Settled{Took: took})))
 		l.neighbours = neighbours
 		l.recordMemory()
 		neighbours.Disturb(l.ctx)
@@ -69,7 +70,8 @@ func (l *runner) checkNeighbours() {
 func (l *runner) recordMemory() {
 	for _, n := range l.members("") {
 		if bytes := proctree.Resident(l.Host.Pid(l.ctx, n.Name)); bytes > 0 {
-			l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteMemory, Target: n.Name, Size: min(bytes, math.MaxInt32)})) // MaxInt32 is the largest size a history line can hold
+			sample := runnote.Memory{Broker: n.Name, Bytes: min(bytes, math.MaxInt32)} // MaxInt32 is the largest size a history line can hold
+			l.check(l.history.note(runnote.Line[history.Event](sample)))
 		}
 	}
 }

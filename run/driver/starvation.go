@@ -8,6 +8,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/runclock"
+	"pestle/internal/runnote"
 	"pestle/internal/wait"
 )
 
@@ -81,7 +82,7 @@ func starvationNote(process string, starved time.Duration) history.Event {
 	if isInstance(process) {
 		return history.AppNote(appnote.Starved{Instance: process, For: int64(starved)})
 	}
-	return history.Event{Ev: history.Note, What: history.NoteStarved, Target: process, Defer: int64(starved)}
+	return runnote.Line[history.Event](runnote.Starved{Broker: process, For: int64(starved)})
 }
 
 // starvedFor returns the part of an interval in which a broker waited for a CPU and had none.

@@ -7,6 +7,7 @@ import (
 	"pestle/checker/internal/model"
 	"pestle/checker/internal/phrase"
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // settleWithin is how long a side topic may take to work off its messages once publishing
@@ -86,8 +87,9 @@ func (p *conservation) dead(ch *sideChannel, m *sideMessage, e *history.Event) {
 // counted checks the final count of a channel. It returns the lost messages that only other
 // channels delivered, which are for multicastCompleteness to report.
 func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sideMessage) {
+	n := runnote.Read[runnote.SideCounted](e)
 	p.channels, ch.counted = p.channels+1, true
-	p.expired += int64(e.Held)
+	p.expired += int64(n.Expired)
 	var open []*sideMessage
 	accounted := 0
 	for _, m := range ch.topic.messages {
@@ -99,16 +101,16 @@ func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sid
 	}
 	p.messages += int64(accounted + len(open))
 	switch {
-	case e.Size == 0 || e.Defer < settleWithin:
+	case n.Unfinished == 0 || n.After < settleWithin:
 	case p.Excuse(p.slowToSettle(e)):
 		p.Doubt(ch.String() + " still had unfinished messages at the end, but the brokers or the harness were running slowly; use a less loaded machine")
 	default:
-		p.Add(finding.New(e, model.NeverSettled, "%s still had %s %s after the last publish and fault", ch, phrase.Count(int64(e.Size), "unfinished message", "unfinished messages"), phrase.Duration(e.Defer)))
+		p.Add(finding.New(e, model.NeverSettled, "%s still had %s %s after the last publish and fault", ch, phrase.Count(int64(n.Unfinished), "unfinished message", "unfinished messages"), phrase.Duration(n.After)))
 	}
-	explained := e.Size
+	explained := n.Unfinished
 	expires := ch.settings[history.SettingTTL] > 0 || ch.topic.name == releasedExpiryTopic
 	if expires {
-		explained += e.Held
+		explained += n.Expired
 	}
 	p.checkExpired(ch, expires, e)
 	for _, m := range open[:max(0, len(open)-explained)] {
@@ -117,7 +119,7 @@ func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sid
 			continue
 		}
 		v := finding.New(e, model.Unaccounted, "%s was acked at %s, but is neither finished nor dead on %s; there are %d such messages, and the target counts %d as waiting and %d as expired",
-			m.id, p.run.At(m.ackedAt), ch, len(open), e.Size, e.Held)
+			m.id, p.run.At(m.ackedAt), ch, len(open), n.Unfinished, n.Expired)
 		v.ID = m.id
 		p.Add(v)
 	}
@@ -127,7 +129,8 @@ func (p *conservation) counted(ch *sideChannel, e *history.Event) (missed []*sid
 // checkExpired checks that the target counts no finished message as expired. If messages can
 // expire, a finish that may have been lost or undone does not count.
 func (p *conservation) checkExpired(ch *sideChannel, expires bool, e *history.Event) {
-	if e.Held == 0 || expires && (ch.seeks > 0 || ch.redriven) {
+	n := runnote.Read[runnote.SideCounted](e)
+	if n.Expired == 0 || expires && (ch.seeks > 0 || ch.redriven) {
 		return
 	}
 	unfinished, unsure, by := 0, 0, finding.Excuse(0)
@@ -143,16 +146,17 @@ func (p *conservation) checkExpired(ch *sideChannel, expires bool, e *history.Ev
 			unsure, by = unsure+1, by|undone
 		}
 	}
-	if e.Held > unfinished {
-		p.addUnless(by.When(e.Held <= unfinished+unsure), finding.New(e, model.CountedTwice,
-			"the target counts %s of %s as expired, but all except %d were finished", phrase.Count(e.Held, "message", "messages"), ch, unfinished))
+	if n.Expired > unfinished {
+		p.addUnless(by.When(n.Expired <= unfinished+unsure), finding.New(e, model.CountedTwice,
+			"the target counts %s of %s as expired, but all except %d were finished", phrase.Count(n.Expired, "message", "messages"), ch, unfinished))
 	}
 }
 
 // slowToSettle returns the causes that left a channel too little time to settle before the
 // count e.
 func (p *conservation) slowToSettle(e *history.Event) finding.Excuse {
-	due, by := p.run.Due(e.T-min(e.Defer, e.T), settleWithin)
+	n := runnote.Read[runnote.SideCounted](e)
+	due, by := p.run.Due(e.T-min(n.After, e.T), settleWithin)
 	return p.run.Disturbed(e.T-settleWithin, e.T, p.run.SlowCluster) | by.When(due > e.T)
 }
 

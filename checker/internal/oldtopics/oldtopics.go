@@ -13,6 +13,7 @@ import (
 	"pestle/checker/internal/finding"
 	"pestle/checker/internal/model"
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // Checks holds the state of the side topics, and the check of each property.
@@ -178,12 +179,13 @@ func (s *Checks) Note(e *history.Event) error {
 }
 
 func (s *Checks) addChannel(e *history.Event) error {
+	n := runnote.Read[runnote.SideChannel](e)
 	ch := &sideChannel{
-		name: e.Channel, settings: map[string]int64{}, requestedAt: e.T - e.Defer, createdAt: e.T,
+		name: e.Channel, settings: map[string]int64{}, requestedAt: e.T - n.Took, createdAt: e.T,
 		deliveries: map[string]*sideDelivery{}, partitions: map[string]*ownership{},
 		consumers: map[string]*consumer{}, reached: map[string]int{},
 	}
-	for pair := range strings.FieldsSeq(e.Text) {
+	for pair := range strings.FieldsSeq(n.Settings) {
 		name, text, _ := strings.Cut(pair, "=")
 		value, err := strconv.ParseInt(text, 10, 64)
 		if err != nil || value < 0 {
@@ -245,7 +247,7 @@ func (s *Checks) channelNote(ch *sideChannel, m *sideMessage, e *history.Event) 
 		ch.seekingAt, ch.requestedSeek = cmp.Or(ch.seekingAt, e.T), e.T
 	case history.NoteSideSought:
 		if ch.seekingAt != 0 {
-			ch.replayFrom, ch.soughtAt, ch.retention = ch.requestedSeek, e.T, e.Defer
+			ch.replayFrom, ch.soughtAt, ch.retention = ch.requestedSeek, e.T, runnote.Read[runnote.SideSought](e).Retention
 		}
 	case history.NoteSideCounted:
 		missed := s.conservation.counted(ch, e)

@@ -5,6 +5,7 @@ import (
 	"pestle/checker/internal/model"
 	"pestle/checker/internal/phrase"
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // retentionMargin is how much earlier than its age limit a message may be discarded, in ns.
@@ -21,7 +22,7 @@ type replayCompleteness struct {
 }
 
 func (p *replayCompleteness) counted(ch *sideChannel, e *history.Event) {
-	if ch.soughtAt == 0 || e.Size > 0 {
+	if ch.soughtAt == 0 || runnote.Read[runnote.SideCounted](e).Unfinished > 0 {
 		return
 	}
 	for _, m := range ch.topic.messages {

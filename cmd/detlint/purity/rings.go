@@ -56,6 +56,7 @@ var Pestle = Rings{
 	{Path: "pestle/internal/filepoint"},
 	{Path: "pestle/internal/gap"},
 	{Path: "pestle/internal/ondisk/marks"},
+	{Path: "pestle/internal/runnote"},
 	{Path: "pestle/internal/sidetopic"},
 	{Path: "pestle/internal/nsqframe"},
 	{Path: "pestle/run/generator"},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 	"pestle/internal/sidetopic"
 	"pestle/internal/wait"
 	"pestle/systems"
@@ -52,7 +53,7 @@ func (t *topic) insist(ctx context.Context, what, lane string, step func(context
 	defer cancel()
 	err := step(patient)
 	if err != nil && ctx.Err() == nil {
-		t.note(history.Event{What: sidetopic.NoteStuck, Channel: lane, Defer: int64(t.Patience), Text: what + ": " + oneLine(err)})
+		t.record(runnote.TopicWait{What: sidetopic.NoteStuck, Lane: lane, InVain: int64(t.Patience), Detail: what + ": " + oneLine(err)})
 	}
 	return err == nil
 }
@@ -102,7 +103,7 @@ func (t *topic) awaitCatchUp(ctx context.Context) {
 		return err
 	})
 	if err != nil && len(lags) > 0 && ctx.Err() == nil {
-		t.note(history.Event{What: sidetopic.NoteBehind, Defer: int64(t.Patience), Text: "the catch-up of its replicas: " + oneLine(err)})
+		t.record(runnote.TopicWait{What: sidetopic.NoteBehind, InVain: int64(t.Patience), Detail: "the catch-up of its replicas: " + oneLine(err)})
 	}
 }
 
@@ -120,17 +121,17 @@ func (t *topic) drain(ctx context.Context, lane string) bool {
 		waited := time.Since(progressAt)
 		switch {
 		case err == nil && backlog == 0:
-			t.note(history.Event{What: sidetopic.NoteDrained, Channel: lane})
+			t.record(runnote.TopicWait{What: sidetopic.NoteDrained, Lane: lane})
 			return true
 		case len(seen) > known:
 			progressAt = time.Now()
 		case waited < t.Patience:
 			wait.Sleep(ctx, min(retryPause+waited/10, longestRetry))
 		case err == nil:
-			t.note(history.Event{What: sidetopic.NoteDrained, Channel: lane, Defer: int64(waited)})
+			t.record(runnote.TopicWait{What: sidetopic.NoteDrained, Lane: lane, InVain: int64(waited)})
 			return false
 		default:
-			t.note(history.Event{What: sidetopic.NoteStuck, Channel: lane, Defer: int64(waited), Text: "reading the consumer of lane " + lane + ": " + oneLine(err)})
+			t.record(runnote.TopicWait{What: sidetopic.NoteStuck, Lane: lane, InVain: int64(waited), Detail: "reading the consumer of lane " + lane + ": " + oneLine(err)})
 			return false
 		}
 	}

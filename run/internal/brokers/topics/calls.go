@@ -11,6 +11,7 @@ import (
 
 	"pestle/history"
 	"pestle/history/random"
+	"pestle/internal/runnote"
 	"pestle/internal/sidetopic"
 	"pestle/internal/wait"
 	"pestle/scenarios"
@@ -52,6 +53,9 @@ func (t *topic) note(e history.Event) {
 	e.Ev, e.Topic = history.Note, t.plan.Name
 	t.Note(e)
 }
+
+// record writes a typed note about the topic.
+func (t *topic) record(n runnote.Note) { t.note(runnote.Line[history.Event](n)) }
 
 // errNotConnected wraps the error of an attempt that sent nothing.
 var errNotConnected = errors.New("no connection")
@@ -120,7 +124,7 @@ func (t *topic) request(ctx context.Context, r systems.TopicRequest, id string) 
 	}
 	r.Replicas = min(r.Replicas, len(r.Members))
 	return t.attempt(ctx, func(ctx context.Context, session systems.TopicSession) error {
-		t.note(history.Event{What: sidetopic.NoteRequest, Text: r.Name, Channel: r.Lane, ID: id, Size: r.Replicas})
+		t.record(runnote.TopicRequest{Name: r.Name, Lane: r.Lane, Message: id, Replicas: r.Replicas})
 		err := within(ctx, func(ctx context.Context) error { return session.Request(ctx, r) })
 		outcome := history.Event{What: sidetopic.NoteDone, Text: r.Name, Channel: r.Lane, ID: id}
 		switch {

@@ -21,6 +21,7 @@ import (
 
 	"pestle/history"
 	"pestle/history/random"
+	"pestle/internal/runnote"
 	"pestle/internal/sidetopic"
 	"pestle/internal/wait"
 	"pestle/scenarios"
@@ -85,13 +86,13 @@ func (g *Group) Create(ctx context.Context) {
 
 // declare records the topic's traits and rules, and plans its creation.
 func (t *topic) declare() {
-	t.note(history.Event{What: sidetopic.NoteDeclared, Text: strings.Join(t.plan.Traits(), " "), Size: t.replicas})
+	t.record(runnote.TopicDeclared{Traits: strings.Join(t.plan.Traits(), " "), Replicas: t.replicas})
 	for _, rule := range t.System.TopicRules(t.spec()) {
-		e := history.Event{What: sidetopic.NoteRule, Text: rule}
+		n := runnote.TopicRule{Rule: rule}
 		if rule == sidetopic.RuleLimit {
-			e.Size = sidetopic.Limit
+			n.Number = sidetopic.Limit
 		}
-		t.note(e)
+		t.record(n)
 	}
 	t.planCreation()
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/runnote"
 	"pestle/systems"
 )
 
@@ -24,7 +25,7 @@ var errBehind = errors.New("it lacks the final marker")
 // given time to take a final marker, and then the replicas get as long to apply it.
 func (w Workload) ReadBack(ctx context.Context, patience time.Duration) {
 	if err := w.writeMarker(ctx, patience); err != nil {
-		w.Note(history.Event{What: history.NoteKeysStuck, Defer: int64(patience), Text: err.Error()})
+		w.Note(runnote.Line[history.Event](runnote.KeysStuck{Waited: int64(patience), Why: err.Error()}))
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
@@ -68,7 +69,7 @@ func (w Workload) readReplica(ctx context.Context, n systems.Node, patience time
 	})
 	switch {
 	case errors.Is(err, errBehind):
-		w.Note(history.Event{What: history.NoteKeysStuck, Target: n.Name, Defer: int64(patience), Text: err.Error()})
+		w.Note(runnote.Line[history.Event](runnote.KeysStuck{Replica: n.Name, Waited: int64(patience), Why: err.Error()}))
 	case err != nil:
 		w.Note(history.Event{What: history.NoteKeysUnreadable, Target: n.Name, Text: err.Error()})
 	default:

@@ -6,6 +6,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/appnote"
+	"pestle/internal/runnote"
 )
 
 // This file checks that each instance works again after a fault, without a restart.
@@ -41,7 +42,7 @@ func (r *recovery) observe(e *history.Event, note appnote.Note) {
 		r.starved.add(r.world.Now(), n.For)
 	}
 	if e.Ev == history.Note && e.What == history.NoteStarved {
-		r.starved.add(r.world.Now(), e.Defer)
+		r.starved.add(r.world.Now(), runnote.Read[runnote.Starved](e).For)
 	}
 }
 
