@@ -129,6 +129,16 @@ func (p *lastValue) key(name string) *valueKey {
 	return p.byName[name]
 }
 
+// valueNote handles the notes about keys that are overwritten and deleted.
+func (c *Checker) valueNote(e *history.Event) error {
+	switch e.What {
+	case history.NoteKeyPut, history.NoteKeyDelete, history.NoteKeyAcked, history.NoteKeyRefused,
+		history.NoteKeyFound, history.NoteKeysRead, history.NoteKeysStuck, history.NoteKeysUnreadable:
+		return c.values.note(e)
+	}
+	return nil
+}
+
 // note handles a note about keys.
 func (p *lastValue) note(e *history.Event) (err error) {
 	position := int64(noPosition)
