@@ -183,7 +183,7 @@ type rawResult struct {
 	bounds      Bounds
 	missing     []string           // Descriptions of the missing coverage; empty if coverage is sufficient.
 	uncheckable string             // Why this run cannot check the property at all; empty if it can.
-	anomalies   []services.Anomaly // What went wrong in an application, for the table of its verdict.
+	anomalies   []services.Anomaly // An application's anomalies, for the table of its verdict.
 }
 
 // newProperty converts a raw result into a Property. A property that the target does not

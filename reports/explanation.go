@@ -19,9 +19,9 @@ type Explanation struct {
 	Code     string         `json:"code"`               // code of the cause of the violation that was examined
 	Headline string         `json:"headline,omitempty"` // how a real broker failed, in one sentence
 	Hints    []string       `json:"hints,omitempty"`    // the settings that are known to lose messages, each with its remedy
-	Suspects []NamedSuspect `json:"suspects,omitempty"` // what may have done the harm, the most likely first; at most 10
+	Suspects []NamedSuspect `json:"suspects,omitempty"` // the faults and episodes that may have done the harm, the most likely first; at most 10
 	Unlisted int            `json:"unlisted,omitempty"` // number of further suspects
-	Others   []Suspect      `json:"others,omitempty"`   // what did the same harm elsewhere in the run; each is the only suspect of another violation
+	Others   []Suspect      `json:"others,omitempty"`   // the faults and episodes that did the same harm elsewhere in the run; each is the only suspect of another violation
 	HazardFailures
 }
 

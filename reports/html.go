@@ -61,7 +61,7 @@ type view struct {
 	Further  []string // the remedies for other findings
 	Known    knownView
 	Blame    *Explanation // of the violation in the headline; may be nil
-	Caveat   string       // what a failed run did not test well
+	Caveat   string       // a warning about the parts that a failed run did not test well
 	Warning  string       // set if the run passed but most planned faults did not take effect
 	Commands []fact       // suggested next commands
 	Tiles    []tile

@@ -57,7 +57,7 @@ type VerdictFile struct {
 	Remedies  []string             `json:"remedies,omitempty"`   // the settings of a Compose project that may explain a loss, each with its remedy
 	KnownBugs []KnownBug           `json:"known_bugs,omitempty"` // the violations that match a known bug
 
-	Explanations []Explanation `json:"explanations,omitempty"` // what led to each kind of harm, that of the main violation first
+	Explanations []Explanation `json:"explanations,omitempty"` // an explanation for each kind of harm, that of the main violation first
 
 	Totals       Totals                `json:"totals"`
 	Faults       map[string]int64      `json:"faults"`                  // number of faults that took effect, by kind

@@ -14,7 +14,7 @@ import (
 // failingHost is a host whose brokers work until a fault first ends one. It reports what the checker would.
 type failingHost struct {
 	m       *Machine
-	restart string // what a restarted broker does: "exits", "exits slowly", "hangs" or "idles"
+	restart string // the behaviour of a restarted broker: "exits", "exits slowly", "hangs" or "idles"
 	now     int64
 	queue   []Event
 	exitAt  map[string]int64

@@ -492,7 +492,7 @@ type Progress struct {
 	TrialsLeft     int    // number of standard faults that are expected to follow it
 	Episode        string // description of the episode in progress, such as "episode 3 of 30: …", or ""
 	Wait           Wait   // the long wait of the standard faults, once it has lasted a minute; zero if there is none
-	Activity       string // what the run is doing, for when no other field says more
+	Activity       string // description of the current activity, for when no other field says more
 }
 
 // Wait describes a long wait of the standard faults.

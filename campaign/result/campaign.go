@@ -274,7 +274,7 @@ type Example struct {
 	Command   string `json:"command"`    // command that reproduces the run
 	Dir       string `json:"dir"`        // run directory, relative to the campaign directory; "" if not kept
 
-	Explanation *reports.Explanation `json:"explanation,omitempty"` // what led to the violation in this run
+	Explanation *reports.Explanation `json:"explanation,omitempty"` // the explanation of the violation in this run
 }
 
 // Story is a finding's minimal reproduction: the smallest known run that fails for the same

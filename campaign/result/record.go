@@ -93,7 +93,7 @@ type Violation struct {
 	FaultClass string `json:"fault_class,omitempty"` // class of the fault that caused it in an application
 	Effect     string `json:"effect,omitempty"`      // the affected items of application.effects, by name, with spaces between them
 
-	Explanation *reports.Explanation `json:"explanation,omitempty"` // what led to it
+	Explanation *reports.Explanation `json:"explanation,omitempty"` // the explanation of the violation
 }
 
 // Fingerprint returns the 8 hex digits that identify the violation.

@@ -19,7 +19,7 @@ const seed = 1
 
 // File is a scenario file that has not been saved yet.
 type File struct {
-	Plan scenarios.Plan // what pestle run makes of it
+	Plan scenarios.Plan // the plan that pestle run draws from the file
 
 	path, world string
 	root        *node
