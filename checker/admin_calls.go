@@ -282,7 +282,8 @@ func (p *adminCalls) checkFailure(call *adminCall, e *history.Event) {
 	} else if call.name != history.CallDeleteTopic {
 		excused |= t.since(t.createdAt, lateDelete)
 	}
-	if p.longest = max(p.longest, waited); p.excuse(excused) {
+	p.longest = max(p.longest, waited)
+	if p.excuse(excused) {
 		return
 	}
 	code, what := causeCallFailed, "the call "+call.name+" had not succeeded"

@@ -100,7 +100,7 @@ func (s serviceRun) State() services.State {
 
 func (s serviceRun) RecentFaults() (list []services.Fault) {
 	for _, f := range s.run.faults.recent {
-		list = append(list, services.Fault{Kind: string(f.kind), Target: f.target, Began: f.began})
+		list = append(list, services.Fault{Kind: f.kind, Target: f.target, Began: f.began})
 	}
 	return list
 }

@@ -25,7 +25,8 @@ func (p *noRepeatedEffects) result(a *application) Result {
 		if !slices.ContainsFunc(in.effects, effectTally.isPresent) {
 			continue
 		}
-		if j.Checked++; in.copies > 1 {
+		j.Checked++
+		if in.copies > 1 {
 			resent++
 		}
 		for _, t := range in.effects {
