@@ -219,6 +219,7 @@ func features() []feature {
 			c.Reconnect = r.Between(200, 1500) * millisecond
 		})},
 		burstsFeature(),
+		overloadFeature(),
 	}, append(simulationFeatures(), sideTopicFeatures()...)...)
 }
 

@@ -35,6 +35,8 @@ features:
   old-cluster: 30%
   slow-disks: 20%
   slow-reads: 30%
+  peer-streams: 80%
+  disk-throughput: 80%
   one-broker: 50%
   tenants: 25%
 few: {faults: 3..7}

@@ -31,6 +31,7 @@ features:
   old-cluster: 30%
   slow-disks: 20%
   slow-reads: 30%
+  disk-throughput: 80%
   tenants: 15%
   bursts: 10%
 

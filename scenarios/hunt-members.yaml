@@ -36,6 +36,8 @@ features:
   old-cluster: 30%
   slow-disks: 20%
   slow-reads: 30%
+  peer-streams: 80%
+  disk-throughput: 80%
 few: {faults: 4..7}
 
 faults:

@@ -7,5 +7,6 @@ mix:
   - {scenario: hunt-lean, weight: 6}
   - {scenario: hunt-dense, weight: 10}
   - {scenario: hunt-members, weight: 12}
+  - {scenario: hunt-overload, weight: 8}
   - {scenario: swarm, weight: 3}
   - {scenario: everything, weight: 1}

@@ -48,6 +48,8 @@ type Simulation struct {
 	LongWaits int64 `json:"long_waits,omitempty"`
 	// WrongStarts starts a broker with wrong flags or a wrong data directory.
 	WrongStarts bool `json:"wrong_starts,omitempty"`
+	// Overload offers the cluster more than it can take. nil omits that check.
+	Overload *Overload `json:"overload,omitempty"`
 }
 
 const (
@@ -250,7 +252,9 @@ func drawOrigins(r *random.Stream, p *Plan) {
 }
 
 // HasEpilogue reports whether any check of the epilogue is selected.
-func (s Simulation) HasEpilogue() bool { return s.Limits || s.LongWaits > 0 || s.WrongStarts }
+func (s Simulation) HasEpilogue() bool {
+	return s.Limits || s.LongWaits > 0 || s.WrongStarts || s.Overload != nil
+}
 
 func (s Simulation) isSet() bool {
 	return len(s.Thresholds)+len(s.Origins) > 0 || s.OneBroker || s.AimedRequests || s.ReadTime != 0 || s.PeerStreams || s.DiskThroughput != 0 || s.HasEpilogue()
@@ -320,6 +324,9 @@ func (s Simulation) describe(b *strings.Builder) {
 	}
 	if len(checks) > 0 {
 		fmt.Fprintf(b, "epilogue  %s\n", strings.Join(checks, ", "))
+	}
+	if s.Overload != nil {
+		fmt.Fprintf(b, "overload  %s\n", s.Overload)
 	}
 }
 

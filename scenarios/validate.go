@@ -49,6 +49,11 @@ func (p Plan) Validate() error {
 	if err := p.Simulation.validate(); err != nil {
 		return fmt.Errorf("simulation: %w", err)
 	}
+	if o := p.Simulation.Overload; o != nil {
+		if err := o.validate(p); err != nil {
+			return fmt.Errorf("simulation: overload: %w", err)
+		}
+	}
 	if p.Network != nil {
 		if err := inBounds(bounds, "network", p.Network); err != nil {
 			return fmt.Errorf("network: %w", err)

@@ -37,6 +37,8 @@ type epilogue struct {
 	skipped int64  // total idle time that was skipped, in ns
 	check   string // the invariant that is being checked
 
+	overloads bool // the capacities are limited, and overload-stable takes the place of steady-lead
+
 	misconfigure func(*step.Config) // changes the configuration of the next broker that starts; usually nil
 	mayExit      *broker            // the broker that is expected to exit, or nil
 	lastWords    string             // the reason that mayExit gave for its exit
@@ -89,6 +91,9 @@ func (w *world) runEpilogue() {
 	}
 	if s.LongWaits > 0 {
 		e.checkLongWaits()
+	}
+	if s.Overload != nil {
+		e.checkOverload()
 	}
 }
 

@@ -65,6 +65,7 @@ type Result struct {
 	Met      network.Met // packets between brokers that faults duplicated or corrupted
 	Points   []Count     // how often each named point in the broker's code was reached
 	Guards   []Count     // how often each guard and each lowered threshold of the broker decided something; may be 0
+	Overload []string    // figures of the overload, as lines of text; nil if the run had none
 	WarmedUp bool        // the warm-up phase got as many acks as the plan requires
 	Partial  bool        // the run stopped early at Options.Until
 }

@@ -396,7 +396,8 @@ func (w *world) updateStableLeaders(now int64) {
 					with++
 				}
 			}
-			if with > len(voters)/2 && w.healthyWith(leader, leader) {
+			isOverloaded := w.epilogue != nil && w.epilogue.overloads
+			if with > len(voters)/2 && w.healthyWith(leader, leader) && !isOverloaded {
 				steady = leader.number
 			}
 		}

@@ -67,6 +67,8 @@ type world struct {
 	lastMembers []*broker // the brokers that were healthy members at the end of the workload
 	epilogue    *epilogue // nil until the epilogue begins
 
+	overloadReport overloadReport
+
 	host
 	watch    *watch
 	promises promises
@@ -94,6 +96,7 @@ func newWorld(o Options, source *raftRandom) (*world, error) {
 		plan: o.Plan, seed: random.Mix(o.Plan.Seed ^ random.Mix(o.Noise)), until: o.Until, observe: observer(o),
 		statistics: o.Statistics, mount: o.mount, openHTTP: o.openHTTP, frames: o.frames, footprint: o.footprint, raftRand: source, trace: newTrace(),
 	}
+	w.overloadReport.evidence = map[string]int64{}
 	w.tuning = tuningOf(w.plan.Simulation)
 	if w.until.Time == 0 {
 		w.until.Time = never
@@ -280,7 +283,7 @@ func (w *world) result() Result {
 		Elapsed: w.now(), Faults: w.runMachine.Faults(), WarmedUp: w.runMachine.WarmedUp(), Partial: w.stopped,
 	}
 	r.Points, r.Met = w.pointCounts(), w.peers.Met()
-	r.Guards = w.guardCounts()
+	r.Guards, r.Overload = append(w.guardCounts(), w.overloadGuards()...), w.overloadReport.lines
 	for i := range w.record.streams {
 		if s := &w.record.streams[i]; s.keeps == nil {
 			r.Histories = append(r.Histories, Stream{s.name, s.events()})

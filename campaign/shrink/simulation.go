@@ -12,6 +12,7 @@ import (
 // does not need, so that those which remain point to its cause.
 func (s *search) simplifySimulation(ctx context.Context) {
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.WrongStarts = false })
+	s.simplifyOverload(ctx)
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.OneBroker = false })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.AimedRequests = false })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.ReadTime = 0 })
@@ -41,4 +42,24 @@ func (s *search) removeSettings(ctx context.Context, field func(*scenarios.Plan)
 	}
 	s.removeSettings(ctx, field, names[:len(names)/2])
 	s.removeSettings(ctx, field, names[len(names)/2:])
+}
+
+// simplifyOverload removes the overload, or those parts of it that the failure does not need.
+func (s *search) simplifyOverload(ctx context.Context) {
+	if s.best.plan.Simulation.Overload == nil || s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.Overload = nil }) {
+		return
+	}
+	for _, simplify := range []func(*scenarios.Overload){
+		func(o *scenarios.Overload) { o.Beside, o.DeadGroup = "", 0 },
+		func(o *scenarios.Overload) { o.Loud = o.Loud[:min(1, len(o.Loud))] },
+		func(o *scenarios.Overload) { o.Burst = 0 },
+		func(o *scenarios.Overload) { o.AtFollowers = false },
+		func(o *scenarios.Overload) { o.Modest = false },
+	} {
+		s.edit(ctx, func(p *scenarios.Plan) {
+			simpler := *p.Simulation.Overload
+			simplify(&simpler)
+			p.Simulation.Overload = &simpler
+		})
+	}
 }

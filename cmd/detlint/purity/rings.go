@@ -71,6 +71,7 @@ var Pestle = Rings{
 	{Path: "pestle/faults/clock/skew"},
 	{Path: "pestle/sim/disk"},
 	{Path: "pestle/faults/disk/lot"},
+	{Path: "pestle/sim/internal/overload"},
 	{Path: "pestle/sim/internal/promise"},
 	{Path: "pestle/sim/internal/scene"},
 	{Path: "pestle/sim/internal/simdir", Drivers: []string{"rules.go", "syscalls.go", "workers.go"}}, // these run broker/server/datadir in coroutines
