@@ -110,7 +110,7 @@ func thresholds() []setting {
 func capacities() []setting {
 	return []setting{
 		{"max_moves", 1, 4},
-		{"max_move_bytes", 256, 4 << 10},
+		{"max_move_bytes", 256, 4 << 10}, // has no effect, but stored plans contain it
 		{"first_asked", 1, 2},
 		{"max_oldest_reads", 1, 2},
 		{"wake_batch", 1, 4},

@@ -37,7 +37,8 @@ type epilogue struct {
 	skipped int64  // total idle time that was skipped, in ns
 	check   string // the invariant that is being checked
 
-	overloads bool // the capacities are limited, and overload-stable takes the place of steady-lead
+	overloads bool    // the capacities are limited, and overload-stable takes the place of steady-lead
+	flooded   *broker // broker whose disk gets far more than it can store during an overload, or nil
 
 	misconfigure func(*step.Config) // changes the configuration of the next broker that starts; usually nil
 	mayExit      *broker            // the broker that is expected to exit, or nil

@@ -178,6 +178,16 @@ func (r *overloadRun) noteStored(t *loadTopic, entry *broker, bytes int64) {
 	}
 }
 
+// noteDeadLetter records that a dead letter has reached a consumer at a broker. It is stored in the group of its
+// source, whichever group its topic began in.
+func (r *overloadRun) noteDeadLetter(t *loadTopic, at *broker) {
+	if r.loaded {
+		leader := r.leaders[r.backlog.group].number
+		r.usage.Store(t.name, leader, leader, r.Size)
+		r.usage.Relay(t.name, leader, at.number, r.Size)
+	}
+}
+
 func (r *overloadRun) allAnswered() bool {
 	return !slices.ContainsFunc(r.topics, func(t *loadTopic) bool { return t.awaits(r.ended) })
 }
@@ -257,7 +267,7 @@ func (r *overloadRun) checkThroughput() {
 		}
 		r.record("%s in group %d: %d of %d KiB stored, %d%% of the bottleneck", t.name, t.group, r.usage.Stored(t.name)>>10, t.offered>>10,
 			100*r.usage.Fullest(t.name)/(r.BytesPerSecond*r.For/second))
-		if r.usage.HeldBack(t.name, t.offered) || r.Beside == scenarios.BesideSlowNode {
+		if r.usage.HeldBack(t.name, t.offered) || r.usage.IsFull(t.name, capacity) || r.Beside == scenarios.BesideSlowNode {
 			r.applyRule(invariant.OverloadThroughput, t.group, r.usage.Check(t.name, t.offered, capacity))
 		}
 	}
@@ -266,7 +276,7 @@ func (r *overloadRun) checkThroughput() {
 // checkFairness checks the rule overload-fair. It leaves out the publishes that waited at a lagging
 // follower, and those that a reset or the first seconds of a slow node may have held up.
 func (r *overloadRun) checkFairness() {
-	within := overload.ServedWithin(r.flows()*r.Size, r.capacity())
+	within := overload.ServedWithin(r.flows()*max(r.Size, overload.LeastTurn), r.capacity())
 	for _, t := range r.produced() {
 		from, to := r.began, r.ended
 		if r.Beside == scenarios.BesideSlowNode && int(t.group) == r.OtherQuiet {

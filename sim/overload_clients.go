@@ -191,6 +191,6 @@ func (r *overloadRun) answerDelivery(t *loadTopic, c *loadConn, n *nsq.Notice) {
 	c.client.Finish(n.ID)
 	if t.kind == deadTopic && !r.moved[n.ID] {
 		r.moved[n.ID] = true
-		r.noteStored(t, r.leaders[r.backlog.group], r.Size)
+		r.noteDeadLetter(t, c.broker)
 	}
 }

@@ -50,8 +50,13 @@ func (r *overloadRun) flows() int64 {
 	return n
 }
 
-// modestRate returns half of the fair share of a topic, in bytes per second.
-func (r *overloadRun) modestRate() int64 { return r.capacity() / r.flows() / 2 }
+// modestRate returns half of the fair share of a topic in group 1, in bytes per second. The broker shares a
+// bottleneck among the groups first, and then among the topics of each.
+func (r *overloadRun) modestRate() int64 {
+	others := slices.DeleteFunc(slices.Clone(r.Loud), func(group int) bool { return group == 1 })
+	groups := 1 + len(slices.Compact(slices.Sorted(slices.Values(others))))
+	return r.capacity() / int64(groups) / (r.flows() - int64(len(others))) / 2
+}
 
 // ask sends an HTTP request to a broker, and waits for its success.
 func (r *overloadRun) ask(target, body string) {
@@ -192,11 +197,17 @@ func (r *overloadRun) fillBacklog() {
 	r.clients.hangUp(t.producer)
 }
 
+// isFlooded reports whether an overload offers the broker's disk far more than it can store, while the others keep up.
+func (b *broker) isFlooded() bool { return b.epilogue != nil && b.epilogue.flooded == b }
+
 // setCapacities limits the links or the disks.
 func (r *overloadRun) setCapacities() {
 	limited := r.members
 	if r.Beside == scenarios.BesideSlowNode {
 		limited = []*broker{r.odd}
+	}
+	if r.Bottleneck == scenarios.BottleneckDisk {
+		r.flooded = r.odd
 	}
 	limit := network.Limit{BytesPerSecond: r.BytesPerSecond}
 	switch r.Bottleneck {

@@ -39,6 +39,7 @@ func TestStaticPlanReachesEveryThresholdAndOrigin(t *testing.T) {
 // A threshold without a guard would never be reported as idle.
 func TestStaticEveryThresholdHasAGuard(t *testing.T) {
 	got := []string{"append_bytes", "max_inflight", "max_unanswered"} // the Raft library applies these
+	got = append(got, "max_move_bytes")                               // has no effect
 	new(step.GuardCounts).Each(func(name string, isThreshold bool, _ int64) {
 		if isThreshold || name == "" {
 			got = append(got, name)

@@ -415,6 +415,9 @@ func (w *world) checkCatchUp(group uint32) {
 		if lead != nil && w.mustFollow(w.brokerOf(lead), b, group) {
 			has, wants = b.core.View(group).Applied, w.brokerOf(lead).core.View(group).Applied
 		}
+		if b.isFlooded() {
+			w.watch.GetsOn(b.number) // one sync may take seconds, and overload-recovery bounds the whole
+		}
 		if found := w.watch.Follows(b.number, group, has, wants); !w.watch.over() {
 			b.reportViolation(w.watch.Now, found)
 		}

@@ -13,5 +13,5 @@ func (c *operations) isSurelyFull(op *operation, to state.Placement) bool {
 		return false
 	}
 	s := c.consensus.Replica(to.Group)
-	return s.Leads && s.Applied == s.Log.Last() && len(s.Proposed.All) == 0 && p.Length()+op.messages > limit
+	return s.Leads && s.Applied == s.Log.Last() && s.Proposed.Len() == 0 && p.Length()+op.messages > limit
 }

@@ -22,7 +22,7 @@ import (
 //	from · sender's instance number, 8 bytes
 //	to · receiver's instance number as the sender has durably recorded it, 8 bytes; 0 if unknown
 //	length and bytes of the sender's address
-//	flags: 1 if the sender knows that the cluster has started, 2 if it cannot create its next journal file, 4 if it will need that file soon, 8 if it is behind in some group; bits 8 to 31 hold its Levels
+//	flags: 1 if the sender knows that the cluster has started, 2 if it cannot create its next journal file, 4 if it will need that file soon, 8 if it is behind in some group, 16 if it understands Piece and Mark; bits 8 to 31 hold its Levels
 //	items, each: kind, 1 byte · length · bytes
 //	CRC-32C of all preceding bytes, 4 bytes
 const (
@@ -90,9 +90,17 @@ const (
 	Answers = 17
 	// Answered is the response to Answers.
 	Answered = 18
+	// Piece carries a part of a long data item: the item's kind, 1 byte · its group · its number, 8 bytes ·
+	// the length of its body · the offset of this part · bytes.
+	Piece = 21
+	// Mark asks for a Receipt: a number, 8 bytes.
+	Mark = 22
+	// Receipt says that the frame with a Mark has arrived: the number of that Mark, 8 bytes · the
+	// sender's monotonic time in nanoseconds, 8 bytes.
+	Receipt = 23
 )
 
-// Send queues one item for a node. Flush sends it at the end of the step.
+// Send queues one control item for a node. Flush sends it at the end of the step.
 func (p *Peers) Send(to uint64, kind byte, body []byte) {
 	p.Compose(to, kind, len(body), func(dst []byte) []byte { return append(dst, body...) })
 }
@@ -120,6 +128,7 @@ func (p *Peers) Compose(to uint64, kind byte, size int, body func(dst []byte) []
 // different instance number.
 func (p *Peers) Flush(begun bool, fx *step.Effects) {
 	p.announce()
+	p.serveLinks()
 	const first = 1 // The journal's first batch, which holds the identity.
 	if p.Quarantine != "" || p.freshIdentity && !p.writer.IsDurable(first) && !p.writer.Memory() {
 		clear(p.out)
@@ -143,13 +152,13 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 			delete(p.introduceTo, to)
 		}
 		for items := p.out[to]; len(items) > 0; {
-			n := cutItems(items, p.frameLimit())
+			n := cutItems(items, cmp.Or(p.Config.Thresholds.FrameBytes, frameBytes))
 			p.Config.Guards.AddIf(guard.FrameBytes, n < len(items))
 			from := len(fx.Frames)
 			fx.Frames = Frame{
 				Cluster: p.Identity.Cluster, From: p.Config.Node, Instance: p.Identity.Instance,
 				To: to, Known: p.InstanceOf(to), Address: p.AddressOf(p.Config.Node), Begun: begun, Full: p.writer.Why != "", Short: p.writer.Short(), Behind: p.Behind, Items: items[:n],
-				Levels: p.levels(),
+				Levels: p.levels(), Paced: true,
 			}.Append(fx.Frames)
 			fx.Add(step.Effect{Kind: step.FxTell, Node: to, Text: address, Others: others, Data: slices.Clip(fx.Frames[from:])})
 			items = items[n:]
@@ -173,29 +182,23 @@ const maxRetainedItemBytes, retainedTicks = 640 << 10, 8
 // larger.
 const frameBytes = 4 << 20
 
-// slowFrameBytes replaces frameBytes while commits are slow. The receiver hears nothing from this node until
-// a frame is complete, which can cause an election on a slow link. On a fast one, small frames cost CPU time.
-const slowFrameBytes = 256 << 10
-
-func (p *Peers) frameLimit() int {
-	if p.SlowCommits {
-		return cmp.Or(p.Config.Thresholds.FrameBytes, slowFrameBytes)
-	}
-	return cmp.Or(p.Config.Thresholds.FrameBytes, frameBytes)
-}
-
-// cutItems returns how many leading bytes of the encoded items fit in the next frame.
+// cutItems returns how many leading bytes of the encoded items form the next frame. A frame ends at a Mark,
+// unless little follows it.
 func cutItems(items []byte, limit int) (n int) {
-	if len(items) <= limit {
+	if len(items) <= min(limit, minPiece) {
 		return len(items)
 	}
 	for n < len(items) {
+		kind := items[n]
 		size, width := binary.Uvarint(items[n+1:])
 		end := n + 1 + width + int(size)
 		if n > 0 && end > limit {
 			break
 		}
 		n = end
+		if kind == Mark && len(items)-n > minPiece/8 {
+			break
+		}
 	}
 	return n
 }
@@ -210,6 +213,7 @@ type Frame struct {
 	Begun          bool
 	Full, Short    bool
 	Behind         bool
+	Paced          bool
 	Levels         Levels
 	Items          []byte
 }
@@ -221,7 +225,7 @@ func (f Frame) Append(data []byte) []byte {
 	data = binary.LittleEndian.AppendUint64(data, f.Cluster)
 	data = binary.LittleEndian.AppendUint64(codec.AppendUint(data, f.From), f.Instance)
 	data = binary.LittleEndian.AppendUint64(codec.AppendUint(data, f.To), f.Known)
-	data = append(codec.AppendUint(codec.AppendWord(data, f.Address), codec.Bit(f.Begun)|codec.Bit(f.Full)<<1|codec.Bit(f.Short)<<2|codec.Bit(f.Behind)<<3|f.Levels.flags()), f.Items...)
+	data = append(codec.AppendUint(codec.AppendWord(data, f.Address), codec.Bit(f.Begun)|codec.Bit(f.Full)<<1|codec.Bit(f.Short)<<2|codec.Bit(f.Behind)<<3|codec.Bit(f.Paced)<<4|f.Levels.flags()), f.Items...)
 	return binary.LittleEndian.AppendUint32(data, crc32.Checksum(data[from:], crc32.MakeTable(crc32.Castagnoli)))
 }
 
@@ -239,6 +243,7 @@ func DecodeFrame(in []byte) (Frame, error) {
 	flags := d.Uint()
 	f.Begun, f.Full, f.Short, f.Items = flags&1 != 0, flags&2 != 0, flags&4 != 0, d.In
 	f.Behind = flags&8 != 0
+	f.Paced = flags&16 != 0
 	f.Levels = levelsOf(flags)
 	if d.Err == nil && (f.From == 0 || f.Instance == 0) {
 		d.Fail(fmt.Errorf("the frame has no sender ID or instance number"))

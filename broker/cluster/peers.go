@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"pestle/broker/internal/flow"
 	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -38,7 +39,13 @@ type Peers struct {
 	Behind bool            // This node is behind in some group, or has recently stepped aside for that reason. The consensus layer keeps it current.
 	behind map[uint64]bool // The same for each other node, according to its last frame.
 
-	SlowCommits bool // This node's proposals have been slow in some group. The consensus layer keeps it current.
+	links     []*link
+	busiest   flow.Rate     // Highest rate of any link, in either direction.
+	lastID    uint64        // See nextID.
+	sendLater step.Deadline // Fires when the data that a step's budget has left may be sent.
+
+	// Deprecated: SlowCommits has no effect.
+	SlowCommits bool
 
 	sentLargeAt uint64 // Tick at which Flush last needed a large buffer.
 }
@@ -112,6 +119,7 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 	if known, met := p.Identity.Known[f.From]; !met || known.instance == f.Instance {
 		p.advertised[f.From], p.heard[f.From] = f.Address, p.Ticks
 		p.behind[f.From] = f.Behind
+		p.noteFrame(p.linkTo(f.From), f)
 		p.readIntroduction(f.From, in)
 	}
 	if delete(p.Full, f.From); f.Full {

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"pestle/broker/cluster"
+	"pestle/broker/internal/flow"
 	"pestle/broker/proposal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
@@ -33,12 +34,8 @@ type Consensus struct {
 
 	ticker       step.Deadline
 	applyLater   step.Deadline // Set while a group's Raft output waits for the next step.
-	sendLater    step.Deadline // Fires when the next postponed appends may be sent.
-	postponed    []raftSend
-	sentNow      int           // Bytes of Raft messages in this step.
 	appliedBytes uint64        // Payloads of all entries that this node has applied, in any group.
-	refusedNow   int           // Publishes that this step has refused as busy.
-	refuseLater  step.Deadline // Fires when the next ones may be refused.
+	busiest      flow.Rate     // Highest rate at which one group applies the proposals of one node.
 	resumedAt    int64         // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.
 	awaitingFile []forward     // Forwarded proposals that wait for the next journal file, at most one per sender and group.
 	spares       spareBuffers

@@ -3,7 +3,6 @@ package consensus
 import (
 	"cmp"
 
-	"pestle/broker/cluster"
 	"pestle/broker/codec"
 	"pestle/broker/internal/guard"
 	"pestle/broker/state"
@@ -67,7 +66,7 @@ func (c *Consensus) answerFetch(f *fetch) {
 	}
 	s := c.Replicas[f.Group]
 	whole := max(s.Applied, s.whole) // Any message missing from the response was finished by consumers at or before this log index.
-	c.peers.Compose(f.to, cluster.Messages, size, func(body []byte) []byte {
+	c.peers.SendData(f.to, s.messageStream(), size, func(body []byte) []byte {
 		body = codec.AppendUint(codec.AppendUint(body, uint64(f.Group)), f.From)
 		body = codec.AppendUint(codec.AppendUint(body, f.UpTo), whole)
 		return state.AppendCopies(body, f.Partition, f.Items)

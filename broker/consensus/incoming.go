@@ -11,6 +11,7 @@ import (
 	"pestle/broker/cluster"
 	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/flow"
 	"pestle/broker/journal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
@@ -20,7 +21,7 @@ import (
 // incoming is a snapshot that this node is fetching: first the group's state, then the
 // queued messages that the node lacks.
 //
-// The node requests the messages in chunks ("pieces"), at the pace that transferpace.go describes.
+// The node requests the messages in chunks ("pieces"), a window at a time; see requests.go.
 // Partitions that lack only a few messages are requested together, so that they share a round trip
 // and a sync.
 type incoming struct {
@@ -41,7 +42,7 @@ type incoming struct {
 	pieces    []piece // Received snapshot chunks that are not in the journal yet.
 	batch     uint64  // Journal batch that holds the last snapshot chunk; 0 once it is durable.
 	batchSize uint64  // Bytes of snapshot chunks in that batch.
-	pace      transferPace
+	window    flow.Window
 	timeout   fetchTimeout
 	record    *journal.Record // Journal record of the complete snapshot; nil until the snapshot is passed to Raft.
 }
@@ -80,10 +81,6 @@ func (c *Consensus) snapshotNeeded(s *Replica, m *pb.Message, fx *step.Effects) 
 		return
 	}
 	s.Incoming = &incoming{needed: m, source: m.GetFrom(), groupState: groupState{whole: s.whole}, Fetched: map[uint32]*fetchedPart{}}
-	s.Incoming.pace.burstBegan = c.Now.Mono
-	if s.ID != 0 {
-		s.Incoming.pace.noteState(s.Applied, c.Group(s.ID).Partitions)
-	}
 	c.fetchNext(s)
 }
 
@@ -126,14 +123,14 @@ func (c *Consensus) abandon(s *Replica) {
 // complete reports whether the whole state has been received.
 func (a *incoming) complete() bool { return a.index != 0 && uint64(len(a.State)) == a.size }
 
-// fetchNext requests the next snapshot chunk, unless the transfer rests or waits for the
+// fetchNext requests the next snapshot chunk, unless the transfer waits for the
 // journal. Once it has all messages, it asks the leader
 // whether a newer state is needed. An empty response means no: the leader's log continues
 // where the snapshot ends.
 func (c *Consensus) fetchNext(s *Replica) {
 	a := s.Incoming
 	a.waited = 0
-	if c.awaitsJournal(a) || a.pace.rest.IsSet() || a.record != nil {
+	if c.awaitsJournal(a) || a.record != nil {
 		return
 	}
 	if _, from, to := c.missing(s); from < to {
@@ -148,13 +145,13 @@ func (c *Consensus) fetchNext(s *Replica) {
 }
 
 // awaitsJournal reports whether received messages hold up the next request. A transfer that pipelines
-// goes on until a whole window waits behind the sync in progress.
+// goes on until half a window waits behind the sync in progress.
 func (c *Consensus) awaitsJournal(a *incoming) bool {
-	if !a.pace.pipelines() || len(a.pieces) > 0 {
+	if !c.pipelines(a) || len(a.pieces) > 0 {
 		return a.storing()
 	}
 	behindSync := a.batch != 0 && !c.writer.IsDurable(a.batch-1)
-	return behindSync && a.batchSize >= c.windowBytes(a)
+	return behindSync && a.batchSize >= c.windowBytes(a)/2
 }
 
 // storing reports whether received messages have yet to become durable.
@@ -263,7 +260,6 @@ func (a *incoming) parseState(group uint32) error {
 	g, err := a.keys.LoadGroup(a.State, nil)
 	if err == nil {
 		a.parts = g.Partitions
-		a.pace.noteState(a.index, a.parts)
 	}
 	return err
 }
@@ -322,7 +318,7 @@ func (c *Consensus) receiveMessages(sender uint64, group uint32, d *codec.Decode
 	a.whole = max(a.whole, whole)
 	a.asked = min(a.asked, fetchAsks-fetchAsksNext)
 	a.pieces = append(a.pieces, a.requested.parts[partition].takeReady()...)
-	a.pace.noteResponse(whole, uint64(len(list)), c.Ticks-request.sent)
+	c.noteResponse(a, request, len(x.payload), len(list))
 	if a.requested.unanswered == 0 {
 		c.fetchNext(s) // A gap may keep every received chunk from the journal.
 	}
@@ -340,7 +336,7 @@ func (c *Consensus) placePieces(fx *step.Effects) {
 
 // fetchIfDue calls fetchNext if the transfer pipelines, or all its requests are answered.
 func (c *Consensus) fetchIfDue(s *Replica) {
-	if a := s.Incoming; a.requested.unanswered == 0 || a.pace.pipelines() {
+	if a := s.Incoming; a.requested.unanswered == 0 || c.pipelines(a) {
 		c.fetchNext(s)
 	}
 }
@@ -383,7 +379,6 @@ func (c *Consensus) placePiece(s *Replica, fx *step.Effects) bool {
 		}
 	}
 	f.next, a.pieces = x.upTo, a.pieces[1:]
-	a.pace.burstSize += len(x.payload)
 	return true
 }
 
@@ -396,7 +391,6 @@ func (c *Consensus) piecesDurable() {
 		}
 		if c.writer.IsDurable(a.batch) {
 			a.batch = 0
-			c.restAfterBurst(s)
 		}
 		c.fetchIfDue(s)
 	}
@@ -427,10 +421,10 @@ func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 		c.abandon(s)
 		return
 	}
-	if a.pace.rest.IsSet() {
-		return
-	}
 	a.waited++
+	if c.peers.IsArriving(s.stateStream()) || c.peers.IsArriving(s.messageStream()) {
+		a.waited = 0
+	}
 	if len(a.pieces) > 0 && a.waited >= roomTicks { // Start over: a newer snapshot may not need the chunk that does not fit.
 		a.pieces, a.requested, a.index, a.size, a.State = nil, requests{}, 0, 0, nil
 		c.fetchNext(s)
@@ -445,9 +439,11 @@ func (c *Consensus) fetchAgain(s *Replica, fx *step.Effects) {
 	}
 	fx.Point(step.PointFetchedAgain)
 	a.requested.markOverdue()
-	a.pace.resize(true)
 	if c.peers.Active(a.source) {
 		a.asked += a.timeout.ticks() / fetchTicks
+	}
+	if a.lossy() {
+		a.requested = requests{} // One response may cover many ranges, each of which would wait by itself.
 	}
 	a.timeout.noteExpiry()
 	a.source = c.nextVoter(a.needed.GetSnapshot().GetMetadata().GetConfState().GetVoters(), a.source)

@@ -22,10 +22,6 @@ const (
 	// lagTicks is the interval at which the leader samples its applied index. A follower
 	// counts as lagging if it has not reached the previous sample.
 	lagTicks = 40
-
-	// hangTicks is how long a leader waits for its disk before it transfers leadership. It
-	// is no longer than the followers would wait for a silent leader.
-	hangTicks = 3 * replica.ElectionTicks / 2
 )
 
 // updateLeader refreshes the replica's view of the leader, and starts or ends this node's
@@ -52,7 +48,6 @@ func (c *Consensus) updateLeader(now step.Time, s *Replica, fx *step.Effects) {
 		s.lastServing = open
 		clear(s.Streams)
 		s.Proposed.NewTerm(open)
-		s.overload.backlogged = false
 	}
 	if st.Leader && open != 0 && !s.Leads {
 		s.Leads = true
@@ -93,7 +88,7 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 	}
 	c.RetryHeld(now, fx)
 	c.watchOwnLag()
-	c.peers.SlowCommits = slices.ContainsFunc(c.Replicas, func(s *Replica) bool { return s.flow.IsSlow() })
+	c.peers.TickLinks()
 	for _, s := range c.Replicas {
 		if s.Group == nil {
 			continue
@@ -104,7 +99,6 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 		if s.Applied == c.firstIndex() && s.Lead == 0 && c.Ticks%firstTicks == 0 && c.preferred(s) == c.Config.Node {
 			s.Group.Campaign() // No other node has run long enough to start an election.
 		}
-		c.forgetContacts(s)
 		c.resendForwards(s, fx)
 		c.updateQuorum(now, s, fx)
 		c.fetchAgain(s, fx)
@@ -231,7 +225,7 @@ func (c *Consensus) handOver(s *Replica, peers []replica.Peer, fx *step.Effects)
 	for _, p := range peers {
 		ready = ready || p.Node == want && c.keepsUp(s, p) && p.Match+maxPromotionLag >= s.Applied
 	}
-	if want == c.Config.Node || !ready || c.peers.IsBehind(want) {
+	if want == c.Config.Node || !ready || c.peers.IsBehind(want) || c.peers.IsCongested(want) { // A transfer over a full link may time out.
 		s.settled = 0
 		return
 	}
@@ -276,11 +270,10 @@ func (c *Consensus) leaving(node uint64) bool {
 	return m != nil && (m.Draining || m.Retired)
 }
 
-// Hangs returns how long the disk has been unresponsive, in ns. It returns 0 until the wait
-// reaches hangTicks, because the disk may only be slow.
+// Hangs returns how long the disk has been unresponsive, in ns. It returns 0 while the disk may only be slow.
 func (c *Consensus) Hangs() int64 {
-	if waits := c.writer.Waits(); waits >= hangTicks*c.Config.Tick {
-		return waits
+	if c.writer.Hangs() {
+		return c.writer.Waits()
 	}
 	return 0
 }

@@ -44,7 +44,7 @@ func (c *Consensus) raiseLevel() {
 
 // InProgress reports whether a group that this node leads may have entries that are not applied yet.
 func (c *Consensus) InProgress(s *Replica) bool {
-	return len(s.Proposed.All) > 0 || s.Group.Pending() || s.Log.Last() > s.Applied ||
+	return s.Proposed.Len() > 0 || s.Group.Pending() || s.Log.Last() > s.Applied ||
 		slices.ContainsFunc(c.queue, func(x unplaced) bool { return x.replica == s })
 }
 

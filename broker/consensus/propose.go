@@ -26,12 +26,7 @@ import (
 //     harmless, and the proposals of one connection stay in order.
 //
 // Concurrent publishes to one partition share an entry. Each publish keeps its own deadline
-// and gets its own response.
-//
-// Each node has at most one window of submitted publishes that it has not applied. A slow follower
-// thus slows its own publishers. They could otherwise push it out of the leader's log, and a
-// snapshot would hide the outcome of their publishes. The window shrinks to what the group applies in
-// about half a second; overload.go says what happens to the publishes that wait for it.
+// and gets its own response. admission.go says when they are submitted.
 
 // Outcome describes a committed entry and the result of applying it.
 type Outcome struct {
@@ -63,12 +58,16 @@ func (c *Consensus) Propose(p proposal.Proposal) *proposal.Proposal {
 	if p.InTerm != 0 {
 		c.witness(step.FactProposed, p.Group, p.Kind, p.Payload)
 	}
+	c.prepare(&p)
+	c.Replica(p.Group).Proposed.Append(&p)
+	return &p
+}
+
+func (c *Consensus) prepare(p *proposal.Proposal) {
 	c.Progressed()
 	p.Ticket = c.Token()
 	p.Queued = c.Now.Mono
-	c.encode(&p)
-	c.Replica(p.Group).Proposed.Append(&p)
-	return &p
+	c.encode(p)
 }
 
 func (c *Consensus) encode(p *proposal.Proposal) {
@@ -83,16 +82,18 @@ func (c *Consensus) EntryFor(t state.Placement, delay int64, size int) *proposal
 	o := &s.Proposed
 	p := o.Gathering[t.Partition]
 	if p != nil && p.Delay == delay && state.LevelOf(p.Payload) >= c.Meta.Level {
-		if len(p.Payload)+size <= c.gatherLimit() && int64(len(p.Payload)) < s.flow.Window()/entriesPerWindow {
+		if len(p.Payload)+size <= c.gatherLimit() && int64(len(p.Payload)) < max(c.windowOf(s)/entriesPerWindow, spareWindow/2) {
 			c.makeRoom(p, size)
 			return p
 		}
 		c.Config.Guards.Add(guard.MaxGathered)
 		o.Close(p) // The next proposal will probably be as full.
 	}
-	p = c.Propose(proposal.Proposal{
+	p = &proposal.Proposal{
 		Group: t.Group, Kind: state.KindPublish, Payload: state.PublishHead(c.LevelFor(t.Group), t.Partition, delay), Partition: t.Partition, Delay: delay,
-	})
+	}
+	c.prepare(p)
+	o.Enqueue(p, c.topicOf(t.Partition))
 	c.makeRoom(p, max(size, min(o.Usual, c.gatherLimit())-len(p.Payload)))
 	o.Gathering[t.Partition], o.Usual = p, 0
 	return p
@@ -148,36 +149,18 @@ func (c *Consensus) HandInAll(fx *step.Effects) {
 	}
 }
 
-// holdRule says when queued publishes wait. Other proposals overtake them, unless they only gather.
-type holdRule uint8
-
-const (
-	holdForWindow holdRule = iota // While this node's window is full, or a snapshot would hide their outcome.
-	holdToGather                  // Also while a leader gathers publishes during a sync.
-)
-
-// submit submits a group's queued proposals in order. It reports whether one that the rule does not
-// hold has to wait, as for room in the journal.
+// submit submits a group's queued proposals in order, and then those of the lanes that the rule does not
+// hold. It reports whether a queued proposal has to wait, as for room in the journal.
 func (c *Consensus) submit(s *Replica, rule holdRule, fx *step.Effects) (blocked bool) {
 	o := &s.Proposed
-	for c.Quarantine == "" && s.Serving != 0 && o.Handed < len(o.All) {
-		p := o.All[o.Handed]
-		if p.Kind == state.KindPublish && c.isTooLate(s, p) {
-			if !c.refuseAsBusy(s, p, fx) {
-				return true
+	for c.Quarantine == "" && s.Serving != 0 && o.Handed < o.Len() {
+		if o.Handed == len(o.All) {
+			if !c.admitNext(s, rule, fx) {
+				return false
 			}
 			continue
 		}
-		if p.Kind == state.KindPublish && s.holdsPublishes() {
-			s.overload.backlogged = s.overload.backlogged || s.isWindowFull()
-			if o.Overtake() {
-				continue
-			}
-			return false
-		}
-		if p.Kind == state.KindPublish && rule == holdToGather && s.Leads && c.writer.Gathers() {
-			return false
-		}
+		p := o.All[o.Handed]
 		if p.Term != 0 {
 			fx.Point(step.PointProposedAgain)
 		}
@@ -186,30 +169,13 @@ func (c *Consensus) submit(s *Replica, rule holdRule, fx *step.Effects) (blocked
 		}
 		c.Progressed()
 	}
-	s.overload.backlogged = false
 	return o.Handed < len(o.All)
-}
-
-// holdsPublishes reports whether this node's queued publishes wait under every rule.
-func (s *Replica) holdsPublishes() bool { return s.isWindowFull() || s.Incoming != nil && !s.Leads }
-
-// isWindowFull reports whether this node must apply some of its proposals before it submits another
-// publish. Those of other nodes do not count, so no node can starve another.
-func (s *Replica) isWindowFull() bool {
-	submitted := s.Proposed.SubmittedBytes()
-	if int64(submitted) >= s.flow.Window() {
-		return true
-	}
-	if s.Leads && !s.Group.IsFarAhead() { // Raft's window does not limit a leader without followers.
-		return false
-	}
-	return submitted >= s.Group.Window()
 }
 
 // submitOne submits p, the group's next queued proposal. It returns false if p has to wait.
 func (c *Consensus) submitOne(s *Replica, p *proposal.Proposal, fx *step.Effects) bool {
 	if !s.Leads {
-		s.flow.NoteSubmitted(p, c.Now.Mono, c.appliedBytes)
+		c.noteSubmitted(s, p)
 		o := &s.Proposed
 		o.LastSeq++
 		o.MarkSubmitted()
@@ -241,14 +207,14 @@ func (c *Consensus) submitOne(s *Replica, p *proposal.Proposal, fx *step.Effects
 	}
 	c.handed += journal.RecordSize(len(p.Data))
 	p.Term, p.Seq = s.Serving, 0
+	c.noteSubmitted(s, p)
 	s.Proposed.MarkSubmitted()
-	s.flow.NoteSubmitted(p, c.Now.Mono, c.appliedBytes)
 	return true
 }
 
 // resendForwards resends the forwarded proposals that the leader has not acknowledged, after
-// resendTicks without progress. It waits longer while commits are slow, because the proposals are then
-// probably still on a full link.
+// resendTicks without progress. It waits longer while the link or the commits are slow, because the
+// proposals are then probably still under way.
 func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 	o := &s.Proposed
 	o.Sent++
@@ -258,7 +224,11 @@ func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 	if c.Ticks%resendTicks == 0 {
 		o.DropAbandoned()
 	}
-	patience := resendTicks + int(min(s.flow.Latency()/c.Config.Tick, maxResendDelay))
+	if c.peers.IsWaiting(s.Lead, s.forwardStream()) {
+		o.Sent = 0
+	}
+	commitTicks := int(min(s.admission.window.Latency()/c.Config.Tick, maxResendDelay))
+	patience := resendTicks + max(commitTicks, c.peers.DelayTicks(s.Lead))
 	if o.Sent < patience {
 		return
 	}
@@ -280,9 +250,6 @@ func (c *Consensus) resendBatch(s *Replica, fx *step.Effects) {
 		case size >= cmp.Or(c.Config.Thresholds.ResendBytes, resendBytes):
 			c.Config.Guards.Add(guard.ResendBytes)
 			o.ResendAfter = last
-			return
-		case p.InTransit > 0:
-			p.InTransit--
 			return
 		}
 		size, last = size+len(p.Payload), p.Seq

@@ -64,7 +64,7 @@ func (c *Consensus) standDown(fx *step.Effects) {
 	}
 	var list []proposal.Waiter
 	for _, s := range c.Replicas {
-		for _, p := range s.Proposed.All {
+		for p := range s.Proposed.Pending() {
 			list = append(list, p.Waiting...)
 		}
 	}

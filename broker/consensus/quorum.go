@@ -50,7 +50,7 @@ func (c *Consensus) updateQuorum(_ step.Time, s *Replica, fx *step.Effects) {
 
 func (c *Consensus) quorumSigns(s *Replica) []quorum.Sign {
 	q, st := &s.Quorum, s.Group.Status()
-	waits := st.Lead == 0 || s.Serving == 0 || s.Leads && s.stalled(st)
+	waits := st.Lead == 0 || s.Serving == 0 || s.Leads && s.stalled(st) && !c.isReplicating(s, st)
 	if st.Commit > q.commit || !waits {
 		q.Waited = 0
 	} else {
@@ -77,6 +77,18 @@ func (c *Consensus) quorumSigns(s *Replica) []quorum.Sign {
 
 // stalled reports whether the leader has uncommitted entries.
 func (s *Replica) stalled(st replica.Status) bool { return st.Last > st.Commit }
+
+// isReplicating reports whether a leader's next entries are on their way to a majority. A large entry can take
+// longer than patienceTicks on a slow link.
+func (c *Consensus) isReplicating(s *Replica, st replica.Status) bool {
+	reached := 1
+	for _, p := range s.Group.Peers() {
+		if !p.Learner && (p.Match > st.Commit || c.peers.IsMoving(p.Node, s.appendStream())) {
+			reached++
+		}
+	}
+	return 2*reached > len(s.Log.Conf.Voters) && c.Hangs() == 0
+}
 
 // Error codes for requests that fail because there is no quorum.
 const (

@@ -14,7 +14,6 @@ import (
 	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
-	"pestle/broker/storage"
 )
 
 // Receive handles a frame from another node. It keeps no reference to data.
@@ -35,11 +34,14 @@ func (c *Consensus) Receive(now step.Time, data []byte, fx *step.Effects) {
 	for len(d.In) > 0 && c.Quarantine == "" {
 		kind := d.Byte()
 		body := d.Bytes()
-		if !copiesWhatItKeeps(kind) {
-			body = bytes.Clone(body)
-		}
 		err := d.Err
-		if err == nil {
+		switch {
+		case err != nil:
+		case kind == cluster.Piece || kind == cluster.Mark || kind == cluster.Receipt:
+			err = c.receiveLinkItem(now, from, kind, body, fx)
+		case !copiesWhatItKeeps(kind):
+			err = c.receiveItem(now, from, kind, bytes.Clone(body), fx)
+		default:
 			err = c.receiveItem(now, from, kind, body, fx)
 		}
 		if err != nil {
@@ -47,6 +49,15 @@ func (c *Consensus) Receive(now step.Time, data []byte, fx *step.Effects) {
 			return
 		}
 	}
+}
+
+// receiveLinkItem passes an item to the link, and handles the data item that it may complete.
+func (c *Consensus) receiveLinkItem(now step.Time, from uint64, kind byte, body []byte, fx *step.Effects) error {
+	wholeKind, whole, err := c.peers.ReadLinkItem(from, kind, body)
+	if wholeKind == 0 {
+		return err
+	}
+	return c.receiveItem(now, from, wholeKind, whole, fx)
 }
 
 // copiesWhatItKeeps reports whether the handler of an item may read it in the frame's buffer.
@@ -161,20 +172,11 @@ func (c *Consensus) sendRaft(s *Replica, m *pb.Message, fx *step.Effects) {
 	case m.GetType() == pb.MsgAppResp && s.appendArrivedAt != 0:
 		ns, s.appendArrivedAt = c.Now.Mono-s.appendArrivedAt, 0
 	}
-	size := 64
-	for _, e := range m.GetEntries() {
-		size += len(e.GetData()) + 32
+	if m.GetType() == pb.MsgApp {
+		c.sendAppend(s, m)
+		return
 	}
-	if x := (raftSend{s, m, size}); !c.repeatsAppend(s, m, size) && !c.postpone(x) {
-		c.encodeRaft(x, ns)
-	}
-}
-
-func (c *Consensus) encodeRaft(x raftSend, ns int64) {
-	c.sentNow += x.size
-	c.peers.Compose(x.message.GetTo(), cluster.Raft, x.size, func(dst []byte) []byte {
-		return replica.AppendMessage(codec.AppendInt(codec.AppendUint(dst, uint64(x.replica.ID)), ns), x.message)
-	})
+	c.peers.Compose(m.GetTo(), cluster.Raft, raftMessageBytes, func(dst []byte) []byte { return s.encodeRaft(dst, m, ns) })
 }
 
 func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte, fx *step.Effects) error {
@@ -206,10 +208,6 @@ func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte
 			if s.appendArrivedAt == 0 {
 				s.appendArrivedAt = c.Now.Mono
 			}
-		}
-	case pb.MsgHeartbeatResp:
-		if c.repeatsResponse(s, m) {
-			return nil
 		}
 	case pb.MsgTimeoutNow:
 		if c.Now.Mono < c.resumedAt+replica.ElectionTicks*c.Config.Tick && c.resumedAt != 0 {
@@ -282,11 +280,13 @@ func (c *Consensus) hasRoomFor(s *Replica, m *pb.Message) bool {
 // without it.
 const needTicks = 20
 
+// forwardStream returns the stream of the proposals that this node forwards to a group's leader.
+func (s *Replica) forwardStream() cluster.Stream {
+	return cluster.Stream{Kind: cluster.Forward, Group: s.ID}
+}
+
 func (c *Consensus) sendForward(s *Replica, p *proposal.Proposal) {
-	if len(p.Payload) > storage.LargeRecord {
-		p.InTransit = largeForwardRounds
-	}
-	c.peers.Compose(s.Lead, cluster.Forward, 64+len(p.Payload), func(dst []byte) []byte {
+	c.peers.SendData(s.Lead, s.forwardStream(), 64+len(p.Payload), func(dst []byte) []byte {
 		dst = codec.AppendUint(codec.AppendUint(codec.AppendUint(dst, uint64(s.ID)), p.Term), p.Seq)
 		dst = binary.LittleEndian.AppendUint64(codec.AppendUint(dst, s.Proposed.Known), c.Config.Salt)
 		dst = append(codec.AppendUint(dst, p.Ticket), p.Kind, byte(codec.Bit(p.Essential)))

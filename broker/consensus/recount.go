@@ -9,9 +9,8 @@ import (
 )
 
 // These fields are not totals. Times: Consensus.resumedAt, Replica.appendArrivedAt,
-// Replica.settled, Replica.outpaced. Budgets for each step: Replica.appliedNow, Consensus.sentNow,
-// Consensus.refusedNow. A reused buffer:
-// Consensus.copies. Pruned on every tick: Replica.contacts. Drained by every step: Consensus.postponed.
+// Replica.settled, Replica.outpaced. Budgets for each step: Replica.appliedNow. A reused buffer:
+// Consensus.copies.
 
 // Miscounted checks the running totals of all groups against a recount. It describes the
 // first mismatch, or returns "" if there is none. Call it between steps.
@@ -50,6 +49,8 @@ func (c *Consensus) Leftover() string {
 		switch {
 		case len(s.Proposed.All) > 0:
 			return fmt.Sprintf("group %d has %d pending proposals, the first of kind %d", s.ID, len(s.Proposed.All), s.Proposed.All[0].Kind)
+		case s.Proposed.InLanes() > 0 || s.admission.reserved != 0:
+			return fmt.Sprintf("group %d has %d publishes or claims in lanes, and %d reserved bytes", s.ID, s.Proposed.InLanes(), s.admission.reserved)
 		case s.Incoming != nil:
 			return fmt.Sprintf("group %d is fetching a snapshot", s.ID)
 		case len(s.laggards)+len(s.repairs) > 0:

@@ -38,14 +38,13 @@ type Replica struct {
 
 	Clock           replica.Clock
 	Proposed        proposal.List
-	flow            proposal.Flow
-	overload        overload
+	admission       admission
+	shedding        shedding
 	commits         commitSamples
 	Streams         map[stream]*proposal.Taken // Forwarded proposals that this leader has handled in its term, by sender.
 	Incoming        *incoming                  // Snapshot that is being fetched, or nil.
 	laggards        map[uint64]*laggard        // Followers that catch up from a snapshot, by node ID.
 	repairs         []*repair
-	contacts        []lastContact
 	Quorum          quorumStatus
 	probe           proposal.Probe
 	appendArrivedAt int64 // Monotonic time at which the oldest unacknowledged entries arrived; 0 if there are none.
@@ -129,7 +128,7 @@ func (c *Consensus) Run(now step.Time, fx *step.Effects) (moved bool) {
 			}
 			moved = true
 			c.Progressed()
-			for _, m := range withoutCopies(w.Messages) {
+			for _, m := range c.withoutCopies(s, w.Messages) {
 				c.sendRaft(s, m, fx)
 			}
 			if w.Append != nil {
@@ -203,15 +202,14 @@ func (c *Consensus) applyEntry(now step.Time, s *Replica, raw *pb.Entry, fx *ste
 		return
 	}
 	s.markApplied(e)
-	s.overload.noteApplied(now.Mono)
-	c.appliedBytes += uint64(len(e.Payload))
+	c.noteEntry(s, &e)
 	s.probe.Applied(now, e.Index, fx)
 	o := Outcome{Group: s.ID, Kind: e.Kind, index: e.Index, term: e.Term, Payload: e.Payload, where: e.Where}
 	if e.Origin.Node == c.Config.Node && e.Origin.Life == c.Config.Salt {
 		o.Ticket = e.Origin.Ticket
 		if p := s.Proposed.Remove(o.Ticket); p != nil {
 			o.Waiting = p.Waiting
-			s.flow.NoteApplied(p, now.Mono, c.appliedBytes)
+			c.noteApplied(s, p)
 			c.reclaimBuffer(p)
 		}
 	}
@@ -515,7 +513,7 @@ func (c *Consensus) Pending() bool {
 // not in the journal yet.
 func (c *Consensus) Unfinished() (n int) {
 	for _, s := range c.Replicas {
-		n += len(s.Proposed.All)
+		n += s.Proposed.Len()
 	}
 	return n + len(c.queue)
 }

@@ -6,6 +6,7 @@ import (
 
 	"pestle/broker/cluster"
 	"pestle/broker/codec"
+	"pestle/broker/internal/flow"
 	"pestle/broker/internal/guard"
 	"pestle/broker/state"
 )
@@ -36,6 +37,7 @@ type rangeRequest struct {
 	from     uint64 // First offset.
 	sent     uint64 // Tick of the first request.
 	source   uint64 // The node that got the first request, or 0 once it has got another.
+	trip     flow.Trip
 	answered bool
 	overdue  bool // The request has timed out, and was not repeated yet.
 	repeated bool
@@ -44,11 +46,8 @@ type rangeRequest struct {
 // requestMessages fills the window with requests for the first messages that the snapshot lacks.
 func (c *Consensus) requestMessages(s *Replica) {
 	a := s.Incoming
-	window := c.chunkBytes()
-	if a.pace.pipelines() {
-		window = c.windowBytes(a)
-	}
-	partitions := cmp.Or(c.Config.Thresholds.PiecePartitions, piecePartitions) << a.pace.doublings
+	window := c.windowBytes(a)
+	partitions := cmp.Or(c.Config.Thresholds.PiecePartitions, piecePartitions) * int(window/c.chunkBytes())
 	c.Config.Guards.AddIf(guard.PiecePartitions, len(a.parts)-a.at > partitions)
 	used := uint64(0)
 	for _, p := range a.parts[a.at:min(a.at+partitions, len(a.parts))] {
@@ -57,7 +56,7 @@ func (c *Consensus) requestMessages(s *Replica) {
 		for i, from := 0, r.next; from < p.Next; i++ {
 			end, requested := r.rangeAt(i, from)
 			fitting := c.messagesPerChunk(r.mean)
-			if !requested && a.pace.pipelines() {
+			if !requested && c.pipelines(a) {
 				end = min(end, from+fitting)
 			}
 			expected := min(end-from, pieceBytes) * max(r.mean, c.chunkBytes()/fitting)
@@ -66,7 +65,7 @@ func (c *Consensus) requestMessages(s *Replica) {
 			}
 			used += expected
 			if !requested {
-				x := rangeRequest{piece: piece{partition: p.ID, upTo: end}, from: from, sent: c.Ticks, source: a.source}
+				x := rangeRequest{piece: piece{partition: p.ID, upTo: end}, from: from, sent: c.Ticks, source: a.source, trip: a.window.Begin(c.Now.Mono)}
 				r.ranges = slices.Insert(r.ranges, i, x)
 				c.sendRequest(s, x, used == expected, expected)
 			} else if x := &r.ranges[i]; x.overdue {
@@ -100,9 +99,26 @@ func (c *Consensus) chunkBytes() uint64 {
 	return uint64(min(int64(c.pieceBytes()), c.Config.FileSize/pieceShare))
 }
 
-// windowBytes returns how many bytes of messages a transfer that pipelines may request at once.
+// windowPieces limits the window of a transfer to 8 MiB, which is twice what Raft replicates in a round trip.
+const windowPieces = 64
+
+func (c *Consensus) transferLimits() flow.Limits {
+	return flow.Limits{Target: minTarget, Spare: int64(c.chunkBytes()), Gain: 1}
+}
+
+// windowBytes returns how many bytes of messages a transfer may request at once.
 func (c *Consensus) windowBytes(a *incoming) uint64 {
-	return uint64(c.pieceBytes()) << a.pace.doublings
+	return uint64(min(a.window.Size(c.Now.Mono, c.transferLimits()), windowPieces*int64(c.pieceBytes())))
+}
+
+// pipelines reports whether a transfer sends requests without waiting for earlier ones.
+func (c *Consensus) pipelines(a *incoming) bool { return c.windowBytes(a) >= 2*c.chunkBytes() }
+
+// noteResponse passes the response to a request to the window. A full response of small messages counts as a
+// whole chunk, as its request did.
+func (c *Consensus) noteResponse(a *incoming, request rangeRequest, size, messages int) {
+	charged := max(uint64(size), uint64(messages)*c.chunkBytes()/c.messagesPerChunk(1))
+	a.window.End(c.Now.Mono, request.trip, int64(charged), flow.Rate{}, c.transferLimits())
 }
 
 // messagesPerChunk returns how many messages of a mean size fit in a response.

@@ -30,7 +30,8 @@ import (
 //
 // The leader retains its log from the state's index on. If the log outgrows the retention
 // limit during the transfer, the leader ends the transfer with a newer state, and the
-// follower requests the additional messages. Each round has less to transfer; see transferpace.go.
+// follower requests the additional messages. Each round has less to transfer, if the transfer is
+// faster than the publishers.
 //
 // Messages are read when they are requested. A message that all channels have finished
 // since the state was taken is therefore left out, and the follower lacks it until it has
@@ -40,6 +41,7 @@ const (
 	pieceBytes    = 1 << 17  // Maximum bytes of messages in one response, unless a single one is larger, and usual bytes of state.
 	pieceMessages = 512      // Maximum number of messages in one response.
 	catchUpBytes  = 32 << 20 // Bytes of entries that a leader keeps, beyond LogBytes, for lagging followers that respond.
+	maxDoublings  = 6        // Times that the pieces of a state double, up to 8 MiB.
 	snapshotTicks = 80       // Ticks without a request from a follower before the state that it was fetching is discarded.
 )
 
@@ -127,7 +129,10 @@ func (c *Consensus) receiveAskState(from uint64, group uint32, d *codec.Decoder,
 	body = codec.AppendUint(codec.AppendUint(body, uint64(journal.SizeOf(u.shared))), have)
 	chunk := c.pieceBytes() << min(u.outrun, maxDoublings)
 	c.Config.Guards.AddIf(guard.PieceBytes, journal.SizeOf(u.shared)-int(have) > chunk)
-	c.peers.Send(from, cluster.GroupState, appendRange(body, u.shared, int(have), chunk))
+	length := len(body) + min(chunk, journal.SizeOf(u.shared)-int(have))
+	c.peers.SendData(from, s.stateStream(), length, func(dst []byte) []byte {
+		return appendRange(append(dst, body...), u.shared, int(have), chunk)
+	})
 	return nil
 }
 
@@ -178,6 +183,9 @@ func (c *Consensus) watchLaggards(s *Replica, fx *step.Effects) {
 		}
 		u := s.laggard(p.Node)
 		u.silent++
+		if c.isSendingSnapshot(s, p.Node) {
+			u.silent = 0
+		}
 		if u.silent > snapshotTicks {
 			delete(s.laggards, p.Node)
 		} else if u.silent%(fetchTicks+1) != 0 {
@@ -186,6 +194,19 @@ func (c *Consensus) watchLaggards(s *Replica, fx *step.Effects) {
 		fx.Point(step.PointSnapshotLost)
 		s.Group.SnapshotFailed(p.Node)
 	}
+}
+
+// isSendingSnapshot reports whether a part of a group's snapshot waits for the link to a node.
+func (c *Consensus) isSendingSnapshot(s *Replica, to uint64) bool {
+	return c.peers.IsWaiting(to, s.stateStream()) || c.peers.IsWaiting(to, s.messageStream())
+}
+
+func (s *Replica) stateStream() cluster.Stream {
+	return cluster.Stream{Kind: cluster.GroupState, Group: s.ID}
+}
+
+func (s *Replica) messageStream() cluster.Stream {
+	return cluster.Stream{Kind: cluster.Messages, Group: s.ID}
 }
 
 // load replaces a group's state with st. It keeps the stored messages that the new state

@@ -13,7 +13,7 @@ func (c *Consensus) ReportWaits(report func(waits.Wait)) {
 		report(waits.Local("the sync of Raft's records", c, c.unsynced[0].batch))
 	}
 	for _, s := range c.Replicas {
-		for _, p := range s.Proposed.All {
+		for p := range s.Proposed.Pending() {
 			report(waits.ForCluster("the outcome of a proposal", p, p.Ticket, s.Incoming.progress()))
 		}
 		if i := slices.IndexFunc(c.queue, func(p unplaced) bool { return p.replica == s }); i >= 0 {

@@ -92,7 +92,7 @@ func TestEachPublishHasItsOwnDeadline(t *testing.T) {
 	late.Publish("t", []byte("late"))
 	last.Publish("t", []byte("last"))
 	c.settle()
-	if n := len(r.core.consensus.Replicas[1].Proposed.All); n != 1 {
+	if n := r.core.consensus.Replicas[1].Proposed.Len(); n != 1 {
 		t.Fatalf("%d entries wait, want 1", n)
 	}
 	c.pass(3500 * step.Millisecond)

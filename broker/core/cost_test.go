@@ -70,7 +70,7 @@ func TestCostOfAPublish(t *testing.T) {
 		{"at the leader", lead, 1, cost{4, 514, 3, 2}},
 		{"at the leader", lead, 64, cost{4, 14124, 3, 2}},
 		{"at a follower", c.other(lead), 1, cost{7, 834, 3, 4}},
-		{"at a follower", c.other(lead), 64, cost{7, 21269, 3, 4}},
+		{"at a follower", c.other(lead), 64, cost{9, 21423, 3, 4}}, // Two links have sent enough to ask for a receipt.
 	} {
 		got := c.publishes(test.at, test.count)
 		t.Logf("%2d %s: %d messages, %d bytes, %d syncs, %d round trips", test.count, test.where, got.messages, got.bytes, got.syncs, got.hops/2)

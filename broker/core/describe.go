@@ -36,11 +36,26 @@ func DescribeFrame(list []FrameItem, data []byte) []FrameItem {
 			})
 		case cluster.Hello, cluster.Welcome, cluster.Retired, cluster.AskProgress, cluster.Progress:
 			list = append(list, FrameItem{Name: "node status", Periodic: true})
+		case cluster.Mark, cluster.Receipt:
+			list = append(list, FrameItem{Name: "flow control", Periodic: true})
+		case cluster.Piece:
+			list = append(list, FrameItem{Name: pieceName(body.Byte()), Metadata: body.Uint() == 0})
 		default:
 			list = append(list, FrameItem{Name: itemName(kind)})
 		}
 	}
 	return list
+}
+
+// pieceName names a piece like the item of the given kind that it belongs to.
+func pieceName(kind byte) string {
+	switch kind {
+	case cluster.Raft:
+		return raftName(pb.MsgApp)
+	case cluster.Relay:
+		return "relayed messages"
+	}
+	return itemName(kind)
 }
 
 func raftName(t pb.MessageType) string {

@@ -41,8 +41,8 @@ func TestAFollowerIsNotOutrunByItsOwnPublishes(t *testing.T) {
 func TestEachNodeHasOneWindowOfUncommittedPublishes(t *testing.T) {
 	c, lead, follower := newForwardingCluster(t)
 	group := c.nodes[lead].core.consensus.Replica(1).Group
-	for _, node := range c.runningIDs() { // A fast commit opens the node's window fully.
-		wantConfirmed(t, c.stream(node, streamed(1)), 1)
+	for _, node := range c.runningIDs() { // Fast commits open the windows fully.
+		wantConfirmed(t, c.stream(node, streamed(60)), 60)
 	}
 	c.cut = func(from, _ uint64) bool { return from == lead }
 	var producers []*connection

@@ -35,8 +35,13 @@ func itemKinds(data []byte) (kinds []byte) {
 	}
 	d := codec.Decoder{In: f.Items}
 	for len(d.In) > 0 {
-		kinds = append(kinds, d.Byte())
-		d.Bytes()
+		switch kind, body := d.Byte(), d.Bytes(); kind {
+		case cluster.Mark, cluster.Receipt:
+		case cluster.Piece:
+			kinds = append(kinds, body[0])
+		default:
+			kinds = append(kinds, kind)
+		}
 	}
 	return kinds
 }
@@ -138,6 +143,7 @@ func TestForwardsGoOnBehindASnapshot(t *testing.T) {
 		t.Fatal("no snapshot is installed, or another node leads: nothing is tested")
 	}
 	c.carry = nil
+	c.pass(second) // The lost publish is resent.
 	c.publish(from, "OK", "next")
 	c.pass(second)
 	c.same()

@@ -58,7 +58,7 @@ func (l *steadyLoad) stop() {
 // The sizes are 1/256 of the defaults. The loads take 60 to 70 % of Raft's window.
 func TestFollowerCatchesUpWithABusyTopic(t *testing.T) {
 	equal := slices.Repeat([]int{950}, 6)
-	small := step.Thresholds{PieceBytes: 512, PieceMessages: 2, BurstBytes: 1280, CatchUpBytes: 128 << 10, AppendBytes: 4 << 10, MaxUnanswered: 16 << 10}
+	small := step.Thresholds{PieceBytes: 512, PieceMessages: 2, CatchUpBytes: 128 << 10, AppendBytes: 4 << 10, MaxUnanswered: 16 << 10}
 	for _, x := range []struct {
 		name, limits string
 		fileSize     int64

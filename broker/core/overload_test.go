@@ -9,9 +9,10 @@ import (
 	"pestle/internal/testsize"
 )
 
-// offeredLoad publishes to topic t at one node, whatever the responses are.
+// offeredLoad publishes to a topic at one node, whatever the responses are.
 type offeredLoad struct {
 	*rig
+	topic    string
 	body     []byte
 	rate     int64 // In bytes a second.
 	credit   int64
@@ -27,13 +28,13 @@ type sentRequest struct {
 }
 
 func newOfferedLoad(r *rig, size int, rate int64) *offeredLoad {
-	return &offeredLoad{rig: r, body: make([]byte, size), rate: rate, outcomes: map[string]int{}}
+	return &offeredLoad{rig: r, topic: "t", body: make([]byte, size), rate: rate, outcomes: map[string]int{}}
 }
 
 func (l *offeredLoad) send() {
 	l.lastReq++
 	l.pending = append(l.pending, sentRequest{l.lastReq, l.now.Mono})
-	l.step(step.Event{Kind: step.EvRequest, Request: &step.Request{ID: l.lastReq, Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{l.body}}})
+	l.step(step.Event{Kind: step.EvRequest, Request: &step.Request{ID: l.lastReq, Kind: step.ReqPublish, Topic: l.topic, Bodies: [][]byte{l.body}}})
 }
 
 // advance publishes what is due in one linkStep, and collects the responses.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/broker/cluster"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -412,9 +413,8 @@ func TestRelayedBytesAreBounded(t *testing.T) {
 		return slices.DeleteFunc(told, func(e step.Effect) bool {
 			if from == c.lead && e.Node == c.follower {
 				sent += len(e.Data)
-				return true
 			}
-			return false
+			return sent > 0 && from == c.follower && slices.Contains(itemKinds(e.Data), cluster.Relay)
 		})
 	}
 	for _, cl := range clients {

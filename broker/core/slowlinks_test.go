@@ -11,6 +11,8 @@ const linkStep = 5 * step.Millisecond
 type slowLinks struct {
 	*rigs
 	rate     map[uint64]int64 // In bytes a second, by receiver. A link without one takes no time.
+	shared   bool             // All links into a node share its rate.
+	delay    int64            // Time that a frame takes after it has left.
 	received map[uint64]int   // Bytes that were sent to each node.
 	freeAt   map[[2]uint64]int64
 	frames   []frameInTransit
@@ -35,8 +37,11 @@ func (l *slowLinks) send(from uint64, told []step.Effect) (atOnce []step.Effect)
 			continue
 		}
 		link := [2]uint64{from, e.Node}
+		if l.shared {
+			link[0] = 0
+		}
 		l.freeAt[link] = max(l.freeAt[link], l.now.Mono) + int64(len(e.Data))*second/l.rate[e.Node]
-		l.frames = append(l.frames, frameInTransit{e, l.freeAt[link]})
+		l.frames = append(l.frames, frameInTransit{e, l.freeAt[link] + l.delay})
 	}
 	return atOnce
 }

@@ -42,8 +42,8 @@ func (c *Core) Load() Load {
 		}
 	}
 	for _, s := range c.consensus.Replicas {
-		if n := len(s.Proposed.All); n > 0 {
-			l.Ticket = max(l.Ticket, s.Proposed.All[n-1].Ticket)
+		for p := range s.Proposed.Pending() {
+			l.Ticket = max(l.Ticket, p.Ticket)
 		}
 	}
 	return l
@@ -52,8 +52,10 @@ func (c *Core) Load() Load {
 // ProposedAfter returns the number of pending proposals that are newer than the given ID.
 func (c *Core) ProposedAfter(ticket uint64) (n int64) {
 	for _, s := range c.consensus.Replicas {
-		for i := len(s.Proposed.All) - 1; i >= 0 && s.Proposed.All[i].Ticket > ticket; i-- {
-			n++
+		for p := range s.Proposed.Pending() {
+			if p.Ticket > ticket {
+				n++
+			}
 		}
 	}
 	return n

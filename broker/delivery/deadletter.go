@@ -16,17 +16,18 @@ import (
 // finds the dying messages by their replicated failure counts.
 
 const (
-	maxMoves     = 128     // moves of one channel that may be in progress
-	maxMoveBytes = 1 << 20 // size of their messages, unless a single one is larger
-	moveRetry    = 250 * step.Millisecond
+	maxMoves    = 128      // moves of one channel that may be in progress, which bounds the work of a step
+	unknownSize = 16 << 10 // assumed size of a message whose index page is not in memory
+	deathBytes  = 256      // approximate size of the headers that a dead letter gains
+	moveRetry   = 250 * step.Millisecond
 )
 
 // mover moves the dying messages of a channel while this node leads it.
 type mover struct {
 	ch     *Channel
-	queue  []*item // dying messages whose move has not started, oldest first
-	moving int     // moves in progress
-	bytes  int64   // size of their messages
+	queue  []*item        // dying messages whose move has not started, oldest first
+	moving int            // moves in progress
+	claim  proposal.Claim // request for the turn of the next move
 	timer  step.Deadline
 	warned bool // the log says that the moves are held up
 }
@@ -42,6 +43,7 @@ func (c *Delivery) giveUp(ch *Channel, offset uint64, attempts uint16) bool {
 	c.witness(step.FactDying, it, nil, 0)
 	if ch.mover == nil {
 		ch.mover = &mover{ch: ch}
+		ch.mover.claim.Granted = ch.mover.takeTurn
 	}
 	ch.mover.queue = append(ch.mover.queue, it)
 	ch.mover.wake()
@@ -52,13 +54,14 @@ func (c *Delivery) giveUp(ch *Channel, offset uint64, attempts uint16) bool {
 func (c *Delivery) stopMoves(ch *Channel) {
 	if ch.mover != nil {
 		c.Deadlines.Cancel(&ch.mover.timer)
+		c.consensus.Replica(ch.group).Proposed.CancelClaim(&ch.mover.claim)
 		ch.mover = nil
 	}
 }
 
 // wake makes the mover continue in the next event loop step.
 func (m *mover) wake() {
-	if c := m.ch.core; len(m.queue) > 0 && !m.timer.IsSet() {
+	if c := m.ch.core; len(m.queue) > 0 && !m.timer.IsSet() && !m.claim.IsWaiting() {
 		c.Deadlines.Set(&m.timer, c.Now.Mono+1, m)
 	}
 }
@@ -74,15 +77,23 @@ func (m *mover) holdUp(why string, fx *step.Effects) {
 	}
 }
 
-// isBusy reports whether the moves in progress have reached a limit.
+// isBusy reports whether the moves in progress have reached their limit.
 func (m *mover) isBusy() bool {
 	c := m.ch.core
-	return c.Config.Guards.AddIf(guard.MaxMoves, m.moving >= cmp.Or(c.Config.Thresholds.MaxMoves, maxMoves)) ||
-		c.Config.Guards.AddIf(guard.MaxMoveBytes, m.bytes >= int64(cmp.Or(c.Config.Thresholds.MaxMoveBytes, maxMoveBytes)))
+	return c.Config.Guards.AddIf(guard.MaxMoves, m.moving >= cmp.Or(c.Config.Thresholds.MaxMoves, maxMoves))
 }
 
-// Expire starts the next moves.
+// Expire asks for the turn of the next move.
 func (m *mover) Expire(_ step.Time, fx *step.Effects) {
+	if !m.claim.IsWaiting() {
+		m.advance(false, fx)
+	}
+}
+
+func (m *mover) takeTurn(fx *step.Effects) { m.advance(true, fx) }
+
+// advance starts the next move if the mover has a turn, and asks for the turn of the one after it.
+func (m *mover) advance(hasTurn bool, fx *step.Effects) {
 	ch, c := m.ch, m.ch.core
 	for done := 0; len(m.queue) > 0 && !m.isBusy() && c.Stopping == step.Serving && !m.timer.IsSet(); done++ {
 		it := m.queue[0]
@@ -103,7 +114,12 @@ func (m *mover) Expire(_ step.Time, fx *step.Effects) {
 			c.Config.Guards.Add(guard.DeadLetterTopicMissing)
 			c.provideTarget(ch)
 			m.holdUp("", fx)
+		case !hasTurn:
+			m.claim.Size = moveSize(it)
+			c.consensus.Claim(state.Placement{Group: ch.group, Partition: ch.part.ID}, &m.claim)
+			return
 		default:
+			hasTurn = false
 			m.queue = m.queue[1:]
 			m.start(it, fx)
 		}
@@ -117,20 +133,29 @@ func (m *mover) Expire(_ step.Time, fx *step.Effects) {
 type move struct {
 	mover *mover
 	it    *item
-	size  int64
 	proposal.Share
+}
+
+// moveSize returns the expected size of the entry that moves a message.
+func moveSize(it *item) int {
+	if it.message().Unread != nil {
+		return deathBytes + unknownSize
+	}
+	return deathBytes + int(it.message().Size)
 }
 
 // start reads a dying message and then proposes its move.
 func (m *mover) start(it *item, fx *step.Effects) {
 	ch := m.ch
-	x := &move{mover: m, it: it, size: int64(it.message().Size)}
-	if it.message().Unread != nil {
-		x.size = maxMoveBytes / 8 // an estimate, because the index page with the size is not in memory
-	}
-	m.moving, m.bytes = m.moving+1, m.bytes+x.size
+	x := &move{mover: m, it: it}
+	size := moveSize(it)
+	m.moving++
+	ch.core.consensus.Reserve(ch.group, size)
 	f := &storage.Fetch{Group: ch.group, Partition: ch.part.ID, From: it.offset, UpTo: it.offset + 1, Most: 1}
-	f.Done = func(fx *step.Effects) { x.propose(f.Items, fx) }
+	f.Done = func(fx *step.Effects) {
+		ch.core.consensus.Release(ch.group, size)
+		x.propose(f.Items, fx)
+	}
 	fx.Point(step.PointDeadLetterRead)
 	ch.core.writer.Fetch(f, fx)
 }
@@ -186,7 +211,8 @@ func (c *Delivery) proposeAsLeader(ch *Channel, kind uint8, payload []byte, w pr
 
 func (x *move) end() {
 	m := x.mover
-	if m.moving, m.bytes = m.moving-1, m.bytes-x.size; m.ch.mover == m {
+	m.moving--
+	if m.ch.mover == m {
 		m.wake()
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"slices"
 
+	"pestle/broker/internal/flow"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -33,10 +34,16 @@ type Proposal struct {
 	Term      uint64 // Term of the leader to which the proposal was submitted; 0 if not yet submitted.
 	Seq       uint64 // Sequence number under which it was forwarded, from 1; 0 if this node was the leader.
 	Accepted  bool   // The leader has acknowledged the forwarded proposal.
-	InTransit int    // Rounds of resending to skip, because a large proposal takes longer to arrive.
 	Abandoned bool   // The proposal has no waiters left and is not resubmitted in a new term.
 
-	submitted submission
+	Trip          flow.Trip // State of the node's window at the submission.
+	AppliedBefore uint64    // Bytes that the node had applied in all groups at the submission.
+	SyncedBefore  int64     // Bytes that the node had synced at the submission.
+
+	// Deprecated: InTransit has no effect.
+	InTransit int
+
+	lane uint64 // Key of the lane in which a publish waits; 0 once it has left the lane.
 
 	removed int // Number of bytes cut from the payload because publishes were withdrawn.
 
@@ -166,7 +173,7 @@ func (p *Proposal) removeShare(s *Share, earlier []Waiter) {
 
 // List holds the pending proposals of one group.
 type List struct {
-	All     []*Proposal // All pending proposals, in the order proposed unless Overtake has changed it.
+	All     []*Proposal // The pending proposals that are in no lane, in the order of their submission.
 	Handed  int         // Number of proposals at the start of All that were submitted in the current term.
 	LastSeq uint64      // Sequence number of the last proposal forwarded in the current term.
 	Known   uint64      // The leader has responded to all forwarded proposals up to this sequence number.
@@ -175,11 +182,21 @@ type List struct {
 	ResendAfter uint64
 
 	submittedBytes int  // Total size of the payloads in All[:Handed].
-	mayOvertake    bool // A queued proposal may be behind a publish without being one.
 	reordered      bool // All may not be sorted by Ticket.
+	lanes          flow.Queue[turn]
 
 	Gathering map[uint32]*Proposal // By partition, the unsubmitted proposal into which further publishes are batched.
 	Usual     int                  // Size hint for the next publish proposal: the payload size of the last one, or 0 once the hint is used.
+}
+
+// Append queues a proposal for submission.
+func (o *List) Append(p *Proposal) {
+	if n := len(o.All); n == 0 {
+		o.reordered = false
+	} else if p.Ticket < o.All[n-1].Ticket {
+		o.reordered = true
+	}
+	o.All = append(o.All, p)
 }
 
 // MarkSubmitted records that the first queued proposal was submitted. Its payload must then keep
@@ -245,7 +262,6 @@ func (o *List) NewTerm(term uint64) {
 		return p.Abandoned || p.InTerm != 0 && p.InTerm != term
 	})
 	o.submittedBytes = 0
-	o.mayOvertake = true
 }
 
 // DropAbandoned removes the abandoned proposals that the leader has accepted. Their entries
@@ -276,7 +292,9 @@ func (o *List) Withdraw(w Waiter, work *state.Work) (never bool) {
 	if len(p.Waiting) > 0 {
 		return p.Term == 0
 	}
-	if i, found := o.find(p.Ticket); found && i < o.Handed {
+	if p.lane != 0 {
+		o.leaveLane(p)
+	} else if i, found := o.find(p.Ticket); found && i < o.Handed {
 		p.Abandoned = true // Keep it in the list, because removing it would leave a gap in the sequence numbers.
 	} else {
 		o.Remove(p.Ticket)

@@ -14,7 +14,7 @@ func (o *List) Miscounted(hint int) string {
 		return fmt.Sprintf("the submitted proposals have %d bytes, but count as %d", size, o.submittedBytes)
 	}
 	gathering, used, allocated := 0, 0, 0
-	for _, p := range o.All {
+	for p := range o.Pending() {
 		if o.Gathering[p.Partition] == p {
 			gathering++
 		}
@@ -25,8 +25,8 @@ func (o *List) Miscounted(hint int) string {
 	}
 	// A buffer may have doubled, and may have the size of its predecessor as a hint. The limits
 	// on memory count lengths, so they would not notice buffers that are much larger.
-	if allocated > 4*used+2*hint+64*len(o.All) {
-		return fmt.Sprintf("%d pending proposals of %d bytes occupy buffers of %d bytes", len(o.All), used, allocated)
+	if allocated > 4*used+2*hint+64*o.Len() {
+		return fmt.Sprintf("%d pending proposals of %d bytes occupy buffers of %d bytes", o.Len(), used, allocated)
 	}
 	return ""
 }

@@ -104,3 +104,13 @@ func (c Conf) equal(o Conf) bool {
 	return slices.Equal(c.Voters, o.Voters) && slices.Equal(c.Learners, o.Learners) &&
 		slices.Equal(c.VotersOutgoing, o.VotersOutgoing) && slices.Equal(c.LearnersNext, o.LearnersNext) && c.AutoLeave == o.AutoLeave
 }
+
+// Probed returns the followers of which this leader does not know where their logs end.
+func (g *Group) Probed() (nodes []uint64) {
+	g.node.WithProgress(func(id uint64, _ raft.ProgressType, p tracker.Progress) {
+		if p.State == tracker.StateProbe && id != g.cfg.Node {
+			nodes = append(nodes, id)
+		}
+	})
+	return nodes
+}

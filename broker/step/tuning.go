@@ -39,7 +39,7 @@ type Thresholds struct {
 	FrameBytes        int // Bytes of items in one frame between nodes.
 	PieceBytes        int // Bytes of state or messages in one piece of a snapshot.
 	PieceMessages     int // Messages in one piece of a snapshot.
-	BurstBytes        int // Bytes of a snapshot that a node fetches between two pauses.
+	BurstBytes        int // Bytes of data that one step sends to a node.
 
 	MaxRound  int // Bytes that one round of compaction moves.
 	MoveMost  int // Messages that one round of compaction moves.
@@ -47,7 +47,6 @@ type Thresholds struct {
 	ReadGap   int // Largest gap in bytes between two bodies that share a read.
 
 	MaxMoves        int // Dead letters of one channel whose move is in progress.
-	MaxMoveBytes    int // Bytes of those dead letters.
 	FirstAsked      int // Consumers that a partition asks for credit at once.
 	MaxOldestReads  int // Index pages that are read at once for statistics.
 	WakeBatch       int // Relayed consumers that are resumed at once.
@@ -58,6 +57,9 @@ type Thresholds struct {
 	MaxPeekBytes    int // Bytes of messages in one page of a peek.
 	MaxReadBytes    int // Bytes of messages in one response to ReqRead.
 	ManyTopics      int // Topics above which statistics are collected over several steps.
+
+	// MaxMoveBytes has no effect. The window of a group limits the bytes of its dead letters.
+	MaxMoveBytes int
 }
 
 // GuardCounts counts how often each threshold, and each check for a rare state, has decided something.

@@ -75,6 +75,7 @@ type Writer struct {
 	durableBatch uint64 // number of the last batch that is durable
 	syncing      uint64 // ID of the outstanding sync request, or 0
 	syncStarted  int64  // monotonic time when the outstanding sync was requested
+	throughput   throughput
 	syncUpTo     journal.Position
 	syncBatch    uint64 // number of the last batch that the outstanding sync covers
 	marked       bool   // the last batch written is a mark, a batch without records
@@ -228,6 +229,7 @@ func (w *Writer) write(now step.Time, fx *step.Effects) {
 	}, large)
 	w.At += size
 	w.compaction.traffic += size
+	w.throughput.written += size
 	w.wallBase = now.Wall - now.Mono
 	w.Batch++
 	w.marked = len(w.open) == 0
@@ -284,6 +286,7 @@ func (w *Writer) sync(fx *step.Effects) {
 		panic("storage: two syncs of the journal at once")
 	}
 	w.syncing, w.syncStarted = w.Token(), w.Now.Mono
+	w.throughput.begin()
 	w.syncUpTo, w.syncBatch = w.end(), w.Batch-1
 	fx.Add(step.Effect{Kind: step.FxSync, File: w.Current().Seq, Token: w.syncing})
 	w.CreateAhead(fx)
@@ -336,6 +339,7 @@ func (w *Writer) Synced(now step.Time, ev step.Event, fx *step.Effects) {
 		return
 	}
 	fx.Point(step.PointJournalSync)
+	w.throughput.end(w.Waits(), w.Hangs())
 	w.syncing = 0
 	w.Deadlines.Cancel(&w.gathered)
 	w.durable, w.durableBatch = w.syncUpTo, w.syncBatch

@@ -46,7 +46,6 @@ const (
 	MaxReadBytes
 	MaxPeekBytes
 	MaxMoves
-	MaxMoveBytes
 	FirstAsked
 	MaxOldestReads
 	WakeBatch
@@ -122,7 +121,6 @@ func names() [end]string {
 		MaxReadBytes:            "max_read_bytes",
 		MaxPeekBytes:            "max_peek_bytes",
 		MaxMoves:                "max_moves",
-		MaxMoveBytes:            "max_move_bytes",
 		FirstAsked:              "first_asked",
 		MaxOldestReads:          "max_oldest_reads",
 		WakeBatch:               "wake_batch",

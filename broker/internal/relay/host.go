@@ -99,7 +99,7 @@ func (r *Relay) tickHost(g *group, fx *step.Effects) {
 		r.stopAwaiting(g, 0)
 	}
 	g.guests = slices.DeleteFunc(g.guests, func(x *guest) bool {
-		x.stream.tick()
+		r.tickStream(g, x.node, &x.stream)
 		x.silent++
 		gone := x.silent >= silenceTicks && x.node != r.Config.Node
 		if r.wasRemoved(x.node) { // It has disconnected its consumers, and can no longer report that.

@@ -158,7 +158,7 @@ func (r *Relay) forgetReplicated(g *group) {
 // tickLink does a home's periodic work for one group.
 func (r *Relay) tickLink(g *group, fx *step.Effects) {
 	r.forgetReplicated(g)
-	g.stream.tick()
+	r.tickStream(g, g.lead, &g.stream)
 	if len(g.stream.out) > 0 {
 		g.idle = 0
 	} else if g.idle++; g.idle >= pingTicks && len(g.taps) > 0 && g.lead != 0 && g.lead != r.Config.Node {

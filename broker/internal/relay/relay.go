@@ -15,7 +15,7 @@ import (
 )
 
 // peerWindow is the most relayed bytes that may be on their way to one node, over all
-// groups. They share a queue with Raft's heartbeats, which must not wait long.
+// groups. It bounds the memory of the sessions and of the link's lanes.
 const peerWindow = 1 << 20
 
 // Relay holds both ends of a node's sessions.
@@ -199,8 +199,33 @@ func (r *Relay) transmit(g *group, to uint64, kind byte, id sessionID, s *stream
 		if !ok {
 			return
 		}
-		r.send(g, to, segment{kind: kind, session: id, ack: s.received, at: at, data: data})
+		x := segment{kind: kind, session: id, ack: s.received, at: at, data: data}
+		for to != r.Config.Node && len(x.data) > r.peers.PieceBytes(to)-segmentHead { // Each part is acknowledged by itself.
+			part := x
+			part.data = x.data[:r.peers.PieceBytes(to)-segmentHead]
+			r.send(g, to, part)
+			x.at += uint64(len(part.data))
+			x.data = x.data[len(part.data):]
+		}
+		r.send(g, to, x)
 	}
+}
+
+// segmentHead is the most bytes of a segment before its data.
+const segmentHead = 48
+
+func (g *group) linkStream() cluster.Stream { return cluster.Stream{Kind: cluster.Relay, Group: g.id} }
+
+// tickStream does the periodic work of a stream. Bytes that the link to the other end may still hold are not resent.
+func (r *Relay) tickStream(g *group, to uint64, s *stream) {
+	s.delay = 0
+	if to != 0 && to != r.Config.Node && s.sent > s.acked {
+		s.delay = r.peers.DelayTicks(to)
+		if r.peers.IsWaiting(to, g.linkStream()) {
+			s.resendAt = s.stuck
+		}
+	}
+	s.tick()
 }
 
 func (r *Relay) send(g *group, to uint64, s segment) {
@@ -208,7 +233,7 @@ func (r *Relay) send(g *group, to uint64, s segment) {
 		r.loopback = append(r.loopback, looped{g, s}) // a stream never overwrites its output
 		return
 	}
-	r.peers.Compose(to, cluster.Relay, 48+len(s.data), func(dst []byte) []byte {
+	r.peers.SendData(to, g.linkStream(), segmentHead+len(s.data), func(dst []byte) []byte {
 		return s.appendTo(codec.AppendUint(dst, uint64(g.id)))
 	})
 }

@@ -32,6 +32,7 @@ type stream struct {
 	resend    bool   // the next segment repeats the oldest unacknowledged bytes
 	stuck     int    // ticks since bytes were last acknowledged, while some are outstanding
 	resendAt  int    // value of stuck at which bytes are resent next, less resendTicks
+	delay     int    // ticks that the link adds to resendTicks
 	in        []byte // received bytes from the first incomplete record on
 	read      int    // bytes at the start of in that next has returned
 	received  uint64 // all bytes below this position have arrived
@@ -132,7 +133,7 @@ func (s *stream) tick() {
 	if s.sent == s.acked {
 		return
 	}
-	if s.stuck++; s.stuck >= s.resendAt+resendTicks {
+	if s.stuck++; s.stuck >= s.resendAt+resendTicks+s.delay {
 		s.resend, s.recovery = true, s.sent
 		s.resendAt = s.stuck + min(s.stuck, maxResendTicks) - resendTicks
 	}

@@ -16,7 +16,13 @@ const (
 	// documented timeout of 5 s.
 	AnswerWithin = 6 * second
 
-	// promptly is the longest wait that still counts as being served, without the time for other messages.
+	// LeastTurn is the fewest bytes that a topic sends in its turn, however small its messages are.
+	LeastTurn = 8 << 10
+
+	// served is the longest wait that still counts as being served under overload, without the time for other
+	// messages. It leaves more than half of the broker's timeout.
+	served = 2 * second
+	// promptly is the longest wait after the overload.
 	promptly = second
 	// hops counts the queues that a publish can meet: to the leader, to a follower, and both ways back.
 	hops = 4
@@ -33,7 +39,7 @@ type Publish struct {
 // ServedWithin returns the longest latency of a topic that stays below its fair share. In each queue, a
 // publish may wait for one turn, in which the bottleneck carries one message of every topic.
 func ServedWithin(turnBytes, bytesPerSecond int64) int64 {
-	return promptly + hops*turnBytes*second/bytesPerSecond
+	return served + hops*turnBytes*second/bytesPerSecond
 }
 
 // CheckServed requires that every publish of a topic below its fair share was acknowledged in time.

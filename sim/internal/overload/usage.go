@@ -58,6 +58,15 @@ func (u *Usage) Store(topic string, entry, leader uint64, bytes int64) {
 	}
 }
 
+// Relay records that bytes of a stored topic went from a leader to the node of a consumer.
+func (u *Usage) Relay(topic string, leader, node uint64, bytes int64) {
+	if leader != node && u.Bottleneck != scenarios.BottleneckDisk {
+		r := u.link(leader, node)
+		u.carried[r] += bytes
+		u.flows[topic].uses[r] = true
+	}
+}
+
 func (u *Usage) link(from, to uint64) resource {
 	switch u.Bottleneck {
 	case scenarios.BottleneckIn:
@@ -92,10 +101,15 @@ func (u *Usage) HeldBack(topic string, offered int64) bool {
 	return 100*u.Stored(topic) < servedPercent*offered
 }
 
+// IsFull reports whether some link or disk on a topic's way has carried most of a capacity, in bytes.
+func (u *Usage) IsFull(topic string, capacity int64) bool {
+	return 100*u.Fullest(topic) >= MostPercent*capacity
+}
+
 // Check requires that a topic was held back only by a link or disk that was mostly full. capacity is the
 // number of bytes that each could carry meanwhile.
 func (u *Usage) Check(topic string, offered, capacity int64) *invariant.Breach {
-	if !u.HeldBack(topic, offered) || 100*u.Fullest(topic) >= MostPercent*capacity {
+	if !u.HeldBack(topic, offered) || u.IsFull(topic, capacity) {
 		return nil
 	}
 	return breach(invariant.OverloadThroughput, "the cluster stored %d of the %d KiB that were offered to topic %s, although stored messages filled no bottleneck (%s) on their way to more than %d%%",

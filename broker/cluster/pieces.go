@@ -1,0 +1,153 @@
+package cluster
+
+import (
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"pestle/broker/codec"
+	"pestle/broker/state"
+)
+
+// A data item that would occupy a link for too long travels as several Piece items, between which control
+// items and other streams get their turns. If a piece is lost, the whole item is.
+
+const (
+	// maxItemBytes is the length of the largest item, which is that of the transport's largest frame.
+	maxItemBytes = 96 << 20
+	// pieceHead is the most bytes of a Piece before its data.
+	pieceHead = 32
+	// partialTicks is how long the first pieces of an item wait for the next one.
+	partialTicks = 2 * giveUpTicks
+)
+
+// waitingItem is a data item that waits for a link.
+type waitingItem struct {
+	stream Stream
+	size   int                     // Estimate of the body's length.
+	encode func(dst []byte) []byte // Appends the body; nil once body holds it.
+	body   []byte
+	id     uint64 // Number of the item in its pieces.
+	sent   int    // Bytes of body that were sent in pieces.
+}
+
+func (x *waitingItem) appendTo(dst []byte) []byte {
+	if x.encode != nil {
+		return x.encode(dst)
+	}
+	return append(dst, x.body...)
+}
+
+// sendNext sends the item whose turn it is, or the next piece of it.
+func (p *Peers) sendNext(l *link) {
+	lane := l.waiting.Next()
+	x := lane.First()
+	if x.sent == 0 && p.fitsInPiece(l, x.size) {
+		l.waiting.Charge(x.size)
+		l.waiting.Shift(lane)
+		p.sendOn(l, x.stream.Kind, x.size, x.appendTo)
+		return
+	}
+	if x.encode != nil {
+		x.body = x.encode(make([]byte, 0, x.size))
+		x.encode = nil
+	}
+	if x.sent == 0 {
+		x.id = p.nextID()
+	}
+	data := x.body[x.sent:min(x.sent+p.pieceBytes(l), len(x.body))]
+	p.sendOn(l, Piece, pieceHead+len(data), func(dst []byte) []byte {
+		dst = codec.AppendUint(append(dst, x.stream.Kind), uint64(x.stream.Group))
+		dst = binary.LittleEndian.AppendUint64(dst, x.id)
+		dst = codec.AppendUint(codec.AppendUint(dst, uint64(len(x.body))), uint64(x.sent))
+		return append(dst, data...)
+	})
+	l.waiting.Charge(len(data))
+	x.sent += len(data)
+	if x.sent == len(x.body) {
+		l.waiting.Shift(lane)
+	}
+}
+
+// partialItem holds the pieces of an item that have arrived.
+type partialItem struct {
+	stream Stream
+	id     uint64
+	size   uint64
+	body   []byte
+	grewAt uint64 // Tick of the last piece.
+}
+
+// ReadLinkItem handles a Piece, a Mark or a Receipt. If a piece completes an item, it returns the item's kind
+// and body. Otherwise the kind is 0.
+func (p *Peers) ReadLinkItem(from uint64, kind byte, body []byte) (wholeKind byte, whole []byte, err error) {
+	l := p.linkTo(from)
+	d := codec.Decoder{In: body}
+	if kind == Piece {
+		return l.readPiece(&d, p.Ticks)
+	}
+	id := d.Fixed64()
+	if kind == Mark && d.Err == nil {
+		p.sendReceipt(from, id)
+		return 0, nil, nil
+	}
+	if peerTime := int64(d.Fixed64()); d.Err == nil {
+		p.readReceipt(l, id, peerTime)
+	}
+	return 0, nil, d.Err
+}
+
+func (l *link) readPiece(d *codec.Decoder, tick uint64) (kind byte, whole []byte, err error) {
+	stream := Stream{Kind: d.Byte(), Group: d.Uint32()}
+	id, size, offset := d.Fixed64(), d.Uint(), d.Uint()
+	switch {
+	case d.Err != nil:
+		return 0, nil, d.Err
+	case !isData(stream.Kind) || stream.Group > state.MaxGroups:
+		return 0, nil, errors.New("the piece belongs to no stream")
+	case size > maxItemBytes || offset > size || uint64(len(d.In)) > size-offset:
+		return 0, nil, errors.New("the piece lies outside its item")
+	}
+	i := slices.IndexFunc(l.partial, func(x partialItem) bool { return x.stream == stream })
+	if i < 0 {
+		i = len(l.partial)
+		l.partial = append(l.partial, partialItem{stream: stream})
+	}
+	x := &l.partial[i]
+	if offset == 0 && x.id != id {
+		*x = partialItem{stream: stream, id: id, size: size, body: make([]byte, 0, min(size, maxPiece))}
+	}
+	isNext := x.id == id && x.size == size && offset == uint64(len(x.body))
+	if !isNext { // The piece is a duplicate, or an earlier one was lost.
+		return 0, nil, nil
+	}
+	x.body = append(x.body, d.In...)
+	x.grewAt = tick
+	if uint64(len(x.body)) < size {
+		return 0, nil, nil
+	}
+	whole = x.body
+	l.partial = slices.Delete(l.partial, i, i+1)
+	return stream.Kind, whole, nil
+}
+
+// isData reports whether items of a kind can form a Stream.
+func isData(kind byte) bool {
+	return kind == Raft || kind == Forward || kind == Messages || kind == GroupState || kind == Relay
+}
+
+// IsArriving reports whether a piece of a stream's unfinished item has arrived since the last tick.
+func (p *Peers) IsArriving(s Stream) bool {
+	for _, l := range p.links {
+		for i := range l.partial {
+			if l.partial[i].stream == s && l.partial[i].grewAt+1 >= p.Ticks {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (l *link) forgetPartialItems(tick uint64) {
+	l.partial = slices.DeleteFunc(l.partial, func(x partialItem) bool { return tick-x.grewAt >= partialTicks })
+}

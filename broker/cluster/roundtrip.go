@@ -1,0 +1,64 @@
+package cluster
+
+import (
+	"pestle/broker/internal/flow"
+	"pestle/broker/step"
+)
+
+// A Receipt waits behind the peer's own data. If that delay shrank the window, a full link would starve the
+// opposite direction. A Receipt therefore carries the peer's time, which divides the round trip in two.
+
+const (
+	// outboundTarget is the time in which a link's data should reach the peer.
+	outboundTarget = 150 * step.Millisecond
+	// maxReturn is the longest way back that a window allows for. It also limits the harm of a wrong clock.
+	maxReturn = 350 * step.Millisecond
+	// driftShare says that two clocks drift apart by at most 1/driftShare of the time.
+	driftShare = 2000
+
+	linkBonus = 100 * step.Millisecond // See flow.Limits.Bonus.
+	// A group commits at the pace of its faster followers, so one that has fallen behind on a shared link would
+	// never catch up. Its link gets lateBonus more than the others, for lateTicks after it has carried late entries.
+	lateBonus = 30 * step.Millisecond
+	lateTicks = 16
+)
+
+// peerClock relates a peer's monotonic clock to this node's. All times are in ns.
+type peerClock struct {
+	offset     int64 // The peer's time less this node's.
+	doubt      int64 // Most error of offset when it was measured: half of that round trip.
+	measuredAt int64
+	wayBack    int64 // Time that the last Receipt took.
+}
+
+// note records a round trip from sent to now, during which the peer's clock showed peerTime. The shortest
+// round trip gives the offset, until the drift outweighs it or it proves wrong.
+func (c *peerClock) note(sent, peerTime, now int64) {
+	took := now - sent
+	doubt := c.doubt + (now-c.measuredAt)/driftShare
+	turned := peerTime - c.offset
+	isWrong := turned < sent-doubt || turned > now+doubt
+	if isWrong || took/2 <= doubt {
+		turned = sent + took/2
+		*c = peerClock{offset: peerTime - turned, doubt: took / 2, measuredAt: now}
+	}
+	c.wayBack = min(max(now-turned, 0), took)
+}
+
+func (p *Peers) limitsOf(l *link) flow.Limits {
+	limits := flow.Limits{Target: outboundTarget + min(l.clock.wayBack, maxReturn), Spare: linkSpare, Gain: 1, Bonus: linkBonus}
+	if p.Ticks < l.lateUntil {
+		limits.Target += lateBonus
+	}
+	return limits
+}
+
+// RoundTrip returns the longest recent round trip of any link, as far as a window allows for it, in ns.
+func (p *Peers) RoundTrip() (longest int64) {
+	for _, l := range p.links {
+		if !l.window.Rate.IsZero(p.Now.Mono) {
+			longest = max(longest, l.window.Latency())
+		}
+	}
+	return min(longest, outboundTarget+maxReturn)
+}

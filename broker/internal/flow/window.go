@@ -1,0 +1,79 @@
+package flow
+
+import "pestle/broker/step"
+
+const (
+	// maxSurge is the work that a window may add in one round trip, beyond doubling.
+	maxSurge = 100 * step.Millisecond
+	// equalPercent is the part of a rival's rate from which a sender counts as equally fast.
+	equalPercent = 85
+	// recentPeriod is the time whose arrivals limit the growth of a window.
+	recentPeriod = 200 * step.Millisecond
+	// memoryTrips is the number of round trips for which a window outlives the last arrival, if they exceed its target.
+	memoryTrips = 8
+)
+
+// Limits configures a Window.
+type Limits struct {
+	Target int64 // Time in which the bytes under way should arrive, in ns.
+	Spare  int64 // Bytes that may always be under way.
+	Bonus  int64 // Most time that is added to the target while a rival is faster, in ns.
+	Gain   int64 // Factor by which the window may exceed what has recently arrived in that time.
+}
+
+// Window decides how many bytes may be under way: as many as arrive in the target time. It trusts only
+// recent arrivals, so it knows nothing after a pause, and a short fast burst cannot inflate it.
+// Times are monotonic.
+type Window struct {
+	Rate Rate // Rate of the arrivals.
+
+	recent   counter
+	arrived  int64 // Bytes of all arrivals.
+	earned   int64 // Bytes that may be under way beyond Limits.Spare.
+	expiry   int64 // Time at which earned is forgotten.
+	latest   int64 // Duration of the last trip, in ns.
+	previous int64 // Value of latest when that trip began.
+}
+
+// Trip is the state of a Window when some bytes left.
+type Trip struct{ Began, arrived, latest int64 }
+
+// Begin returns the Trip of bytes that leave now.
+func (w *Window) Begin(now int64) Trip { return Trip{Began: now, arrived: w.arrived, latest: w.latest} }
+
+// End records the arrival of the bytes of a Trip. The rival is the fastest sender that may share a link or
+// a disk with this one. A slower sender gets a bonus, which makes the rival yield until both are equal.
+func (w *Window) End(now int64, t Trip, bytes int64, rival Rate, l Limits) {
+	w.Rate.Add(now, bytes)
+	w.recent.add(now, recentPeriod, bytes)
+	w.arrived += bytes
+	w.latest = now - t.Began
+	w.previous = t.latest
+
+	target := withBonus(l, w.Rate.In(now, ratePeriod), rival.In(now, ratePeriod))
+	took := max(w.latest, w.previous) // A short trip may see the arrivals of a long one.
+	carried := scale(w.arrived-t.arrived, min(target, 2*took+maxSurge), took)
+	least := w.Rate.In(now, l.Target) / 2                                          // One small trip says little about the capacity.
+	most := l.Gain * scale(w.recent.read(now, recentPeriod), target, recentPeriod) // One lucky trip says little too.
+	w.earned = min(max(carried, least), most)
+	w.expiry = now + max(l.Target, memoryTrips*w.latest)
+}
+
+// withBonus lengthens a target by half of itself for each time that the rival's rate exceeds the sender's own.
+func withBonus(l Limits, own, rival int64) int64 {
+	const percent = 100
+	excess := min(equalPercent*rival/max(own, 1)-percent, percent*percent)
+	return l.Target + min(max(l.Target/percent*excess/2, 0), l.Bonus)
+}
+
+// Size returns the bytes that may be under way.
+func (w *Window) Size(now int64, l Limits) int64 {
+	if now > w.expiry {
+		return l.Spare
+	}
+	return l.Spare + w.earned
+}
+
+// Latency returns the time that a trip is expected to take, in ns. It is the shorter of two consecutive
+// trips, because one stall says nothing about the next trip.
+func (w *Window) Latency() int64 { return min(w.latest, w.previous) }
