@@ -1370,8 +1370,8 @@
 - name: dead-letter-move-leaks-byte-budget
   class: delivery
   does: >-
-    A move that was charged an estimated size, because its index page was on disk, frees only the
-    cached size. After about eight such dead letters under one leader, the channel moves no more.
+    A move that reserved an estimated size, because its index page was on disk, releases only the
+    cached size. The rest fills the node's window, until it admits no dead letters or publishes.
 
 - name: redrive-takes-sibling-channels-letters
   class: delivery
