@@ -7,6 +7,8 @@ const (
 	maxSurge = 100 * step.Millisecond
 	// equalPercent is the part of a rival's rate from which a sender counts as equally fast.
 	equalPercent = 85
+	// fullFor is the time for which a path counts as full after a trip has missed its target.
+	fullFor = 2000 * step.Millisecond
 	// recentPeriod is the time whose arrivals limit the growth of a window.
 	recentPeriod = 200 * step.Millisecond
 	// memoryTrips is the number of round trips for which a window outlives the last arrival, if they exceed its target.
@@ -27,12 +29,13 @@ type Limits struct {
 type Window struct {
 	Rate Rate // Rate of the arrivals.
 
-	recent   counter
-	arrived  int64 // Bytes of all arrivals.
-	earned   int64 // Bytes that may be under way beyond Limits.Spare.
-	expiry   int64 // Time at which earned is forgotten.
-	latest   int64 // Duration of the last trip, in ns.
-	previous int64 // Value of latest when that trip began.
+	recent    counter
+	arrived   int64 // Bytes of all arrivals.
+	fullUntil int64 // Time until which the path counts as full.
+	earned    int64 // Bytes that may be under way beyond Limits.Spare.
+	expiry    int64 // Time at which earned is forgotten.
+	latest    int64 // Duration of the last trip, in ns.
+	previous  int64 // Value of latest when that trip began.
 }
 
 // Trip is the state of a Window when some bytes left.
@@ -55,6 +58,12 @@ func (w *Window) End(now int64, t Trip, bytes int64, rival Rate, l Limits) {
 	carried := scale(w.arrived-t.arrived, min(target, 2*took+maxSurge), took)
 	least := w.Rate.In(now, l.Target) / 2                                          // One small trip says little about the capacity.
 	most := l.Gain * scale(w.recent.read(now, recentPeriod), target, recentPeriod) // One lucky trip says little too.
+	if w.latest > target {
+		w.fullUntil = now + fullFor
+	}
+	if now < w.fullUntil { // The rate is the capacity, and a bunch of arrivals shows no more.
+		most = min(most, w.Rate.In(now, target)*3/2)
+	}
 	w.earned = min(max(carried, least), most)
 	w.expiry = now + max(l.Target, memoryTrips*w.latest)
 }
