@@ -40,11 +40,25 @@ func (c *Consensus) sendAppend(s *Replica, m *pb.Message) {
 
 func (c *Consensus) sendAppendLater(s *Replica, m *pb.Message, size int) {
 	c.peers.SendDataLater(m.GetTo(), s.appendStream(), size, func(dst []byte) []byte {
-		if n := uint64(len(m.GetEntries())); n > 0 && m.GetIndex()+n <= s.Applied {
+		last := m.GetIndex() + uint64(len(m.GetEntries()))
+		switch {
+		case last == m.GetIndex() || last > s.Applied:
+		case s.needsEntries(m.GetTo(), last, m.GetTerm()):
 			c.peers.NoteLate(m.GetTo())
+		default:
+			m.Entries = nil
 		}
 		return s.encodeRaft(dst, m, 0)
 	})
+}
+
+// needsEntries reports whether a follower still needs an append of a term that ends at an index. While the append
+// waited, the term may have ended, or a snapshot may have taken its place.
+func (s *Replica) needsEntries(node, last, term uint64) bool {
+	if st := s.Group.Status(); !st.Leader || st.Term != term {
+		return false
+	}
+	return slices.ContainsFunc(s.Group.Peers(), func(p replica.Peer) bool { return p.Node == node && !p.Behind && p.Match < last })
 }
 
 // leadingEntries returns how many entries of an append fit in a limit, and the size of an append with those.
