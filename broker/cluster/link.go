@@ -91,15 +91,19 @@ func (p *Peers) linkTo(node uint64) *link {
 // size. It is called at once.
 func (p *Peers) SendData(to uint64, s Stream, size int, body func(dst []byte) []byte) {
 	l := p.linkTo(to)
-	if p.takesAtOnce(l, size) {
+	if p.takesAtOnce(l, s, size) {
 		p.sendOn(l, s.Kind, size, body)
 		return
 	}
 	l.waiting.Push(s.key(), &waitingItem{stream: s, size: size, body: body(make([]byte, 0, size))})
 }
 
-// WouldWait reports whether a data item of the given size would have to wait for the link to a node.
-func (p *Peers) WouldWait(to uint64, size int) bool { return !p.takesAtOnce(p.linkTo(to), size) }
+// WouldWait reports whether a data item of the given size should go to SendDataLater, because the link to a node
+// has no room for it or this step has sent enough.
+func (p *Peers) WouldWait(to uint64, s Stream, size int) bool {
+	l := p.linkTo(to)
+	return !p.hasBudget(l) || !p.takesAtOnce(l, s, size)
+}
 
 // SendDataLater is like SendData, but calls the callback only when the link takes the item.
 func (p *Peers) SendDataLater(to uint64, s Stream, size int, body func(dst []byte) []byte) {
@@ -161,8 +165,12 @@ func (p *Peers) isOpen(l *link) bool {
 
 func (p *Peers) fitsInPiece(l *link, size int) bool { return !l.paced || size <= p.pieceBytes(l) }
 
-func (p *Peers) takesAtOnce(l *link, size int) bool {
-	return l.waiting.Len() == 0 && p.hasBudget(l) && p.isOpen(l) && p.fitsInPiece(l, size)
+// takesAtOnce reports whether an item need not wait. It may pass other streams only while the window is far from full.
+func (p *Peers) takesAtOnce(l *link, s Stream, size int) bool {
+	if l.waiting.Len() > 0 && (l.waiting.Has(s.key()) || 2*l.underWay > p.windowOf(l)) {
+		return false
+	}
+	return p.isOpen(l) && p.fitsInPiece(l, size)
 }
 
 // sendOn adds a data item to the next frame, and counts it against the link's window.

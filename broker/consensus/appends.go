@@ -24,7 +24,7 @@ const minAppendBytes = 32 << 10
 // has arrived, so one that has to wait is cut to the size of the link's pieces.
 func (c *Consensus) sendAppend(s *Replica, m *pb.Message) {
 	to := m.GetTo()
-	if _, size := leadingEntries(m, math.MaxInt); !c.peers.WouldWait(to, size) {
+	if _, size := leadingEntries(m, math.MaxInt); !c.peers.WouldWait(to, s.appendStream(), size) {
 		c.peers.SendData(to, s.appendStream(), size, func(dst []byte) []byte { return s.encodeRaft(dst, m, 0) })
 		return
 	}
