@@ -11,7 +11,7 @@ import (
 type Queue[T comparable] struct {
 	byKey   map[uint64]*Lane[T]
 	order   lanes[T]
-	clock   int64  // Value of Lane.served of the lane that was served last.
+	clock   int64  // Value of Lane.served of the lane that had the last turn.
 	arrival uint64 // Number of lanes that were opened or served, which breaks ties.
 	items   int
 	unused  *Lane[T] // A closed lane, kept so that a queue that is mostly empty allocates nothing.
@@ -74,8 +74,11 @@ func (q *Queue[T]) Next() *Lane[T] {
 	return q.order[0]
 }
 
+// closeFirst closes the empty lane whose turn it is. The clock passes that turn, because the lane could
+// otherwise open again as if it had got nothing.
 func (q *Queue[T]) closeFirst() {
 	q.unused = q.order[0]
+	q.clock = max(q.clock, q.unused.served)
 	delete(q.byKey, q.unused.key)
 	heap.Pop(&q.order)
 }
