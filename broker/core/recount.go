@@ -14,14 +14,14 @@ import (
 func (c *Core) Miscounted() string {
 	return cmp.Or(
 		c.Deadlines.Miscounted(), c.Shared.Miscounted(), c.writer.Miscounted(c.consensus.Indexes),
-		c.consensus.Miscounted(), c.delivery.Miscounted(), c.relay.Miscounted(), c.clients.Miscounted(),
+		c.peers.Miscounted(), c.consensus.Miscounted(), c.delivery.Miscounted(), c.relay.Miscounted(), c.clients.Miscounted(),
 	)
 }
 
 // Leftover describes a budget that is not back at zero or a queue that is not empty, or
 // returns "". It must return "" soon after the cluster has no clients and no topics.
 func (c *Core) Leftover() string {
-	return cmp.Or(c.clients.Leftover(), c.relay.Leftover(), c.delivery.Leftover(), c.consensus.Leftover(), c.writer.Leftover())
+	return cmp.Or(c.clients.Leftover(), c.relay.Leftover(), c.delivery.Leftover(), c.consensus.Leftover(), c.peers.Leftover(), c.writer.Leftover())
 }
 
 // OwnedFiles returns the number of journal files that should exist on the disk.

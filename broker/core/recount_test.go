@@ -18,6 +18,7 @@ import (
 // reflection (footprint.Remains).
 var longLived = map[string][]string{
 	"client":    {"Clients", "connections", "operations", "admin", "Conn"},
+	"cluster":   {"Peers", "link"},
 	"consensus": {"Consensus", "Replica"},
 	"delivery":  {"Delivery", "Channel", "Consumer"},
 	"index":     {"Cache"},
