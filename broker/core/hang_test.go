@@ -226,3 +226,30 @@ func TestACandidateThatStopsLeavesALeader(t *testing.T) {
 		})
 	}
 }
+
+// A large sync may take as long as the earlier ones suggest, but not forever.
+func TestLargeSyncIsNoHangAtFirst(t *testing.T) {
+	r := newRig(t, step.Config{FileSize: 16 << 20})
+	p := r.dial()
+	p.publish("t", "a")
+	r.pass(second)
+	hangsAfter := func(size int, wait int64) bool {
+		r.hung = true
+		p.Publish("t", make([]byte, size))
+		r.pass(wait)
+		hangs := strings.Contains(r.request(step.Request{Kind: step.ReqStats}).Stats.Health, "disk")
+		r.hung = false
+		r.pass(second)
+		return hangs
+	}
+	hangsAfter(20<<10, 100*step.Millisecond)
+	if hangsAfter(200<<10, second) {
+		t.Error("a sync at the disk's usual throughput counts as hung")
+	}
+	if !hangsAfter(10, second) {
+		t.Error("a small sync that takes as long does not count as hung")
+	}
+	if !hangsAfter(200<<10, 4*second) {
+		t.Error("a large sync that takes far longer does not count as hung")
+	}
+}
