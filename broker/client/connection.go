@@ -47,7 +47,7 @@ type Conn struct {
 	pubCounts step.PubCounts
 	skipped   []skippedMessage // messages outside the client's sample that are not finished yet
 
-	newestPublish *operation // the last of the linked publishes; see pipelined
+	pipeline pipeline // empty if the client has receipts
 }
 
 // Opened registers a new connection and starts its heartbeat timer.

@@ -129,12 +129,17 @@ func (c *operations) finish(op *operation) {
 func (c *operations) advanceOrWait(now step.Time, op *operation, fx *step.Effects) {
 	known := c.Works[op.topic] != nil
 	if !c.advance(now, op, fx) {
-		for i, body := range op.bodies {
-			op.bodies[i] = bytes.Clone(body) // the body still points into the session's input buffer
-		}
+		op.copyBodies()
 		c.wait(op)
 	} else if w := c.Works[op.topic]; !known && w != nil && w.idle() {
 		delete(c.Works, op.topic) // the operation was refused before anything was proposed
+	}
+}
+
+// copyBodies lets a publish wait. Its bodies point into the session's input buffer at first.
+func (op *operation) copyBodies() {
+	for i, body := range op.bodies {
+		op.bodies[i] = bytes.Clone(body)
 	}
 }
 
@@ -145,7 +150,9 @@ const operationTimeout = consensus.RequestTimeout
 // Expire fails an operation that has timed out.
 func (op *operation) Expire(_ step.Time, fx *step.Effects) {
 	c := op.core
-	c.stopWaiting(op)
+	if !op.held {
+		c.stopWaiting(op)
+	}
 	if c.waitsForCatchUp(op) {
 		c.consensus.Withdraw(op.Entry.Group, op)
 		c.deny(op, codeBehind, "this node is catching up with the cluster; nothing was stored, so try another node", fx)
@@ -205,8 +212,7 @@ func (op *operation) Committed(fx *step.Effects) {
 }
 
 func (op *operation) Failed(why string, fx *step.Effects) {
-	op.entryRefused = true
-	if op.Cause == proposal.CauseBusy {
+	if op.Cause == proposal.CauseBusy || op.Cause == proposal.CauseWithdrawn {
 		op.core.deny(op, codeRefused, why, fx)
 		return
 	}
@@ -227,8 +233,8 @@ func (op *operation) GiveUp(fx *step.Effects) {
 // creates the topic, unless that entry is already pending.
 func (c *operations) advance(now step.Time, op *operation, fx *step.Effects) (over bool) {
 	c.Work++
-	if op.withdrawn {
-		c.finish(op)
+	if op.FollowsFailure() {
+		c.deny(op, codeRefused, consensus.WithdrawnText, fx)
 		return true
 	}
 	if c.Meta.Level < state.Level2 && op.feature() != "" {
@@ -389,9 +395,7 @@ func (c *operations) fail(op *operation, code, why string, fx *step.Effects) {
 		code, why = consensus.CodeQuorumLost, "the creation is stored, but not confirmed on every partition, so repeat it; opening a partition failed with "+code
 	}
 	c.countRefusal(op, code, fx)
-	if cn := op.sender; cn != nil && !cn.dead {
-		c.withdrawAfter(op, cn, fx)
-	}
+	c.withdrawAfter(op)
 	c.finish(op)
 	if op.http {
 		op.respond(code, why, fx)

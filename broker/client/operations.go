@@ -22,6 +22,9 @@ type operations struct {
 	creations map[string]*creationCheck // by topic name
 	spare     spareOperations
 
+	attended     []*Conn // connections that may have held or withdrawn publishes
+	pipelineWork step.Allowance
+
 	arrivals   uint64 // number of operations that have had to wait for a topic
 	unanswered *int64 // Clients.Unanswered
 }

@@ -54,6 +54,9 @@ func (c *operations) advancePublish(op *operation, t *state.Topic, fx *step.Effe
 			return true
 		}
 	}
+	if !c.takeTurn(op, x, fx) {
+		return true
+	}
 	if op.traced != nil && c.Meta.Level >= state.Level2 {
 		op.extension = op.traced
 	}
@@ -133,6 +136,7 @@ func (c *operations) proposePublish(op *operation, to state.Placement, channel u
 	}
 	c.consensus.EntryFor(to, step.Nanos(op.deferMS), size).AddRouted(op, op.bodies, op.extension, channel, width)
 	op.bodies, op.extension = nil, nil
+	op.noteProposed()
 }
 
 // envelopeSize returns the number of bytes that a key and headers add to each stored

@@ -60,6 +60,8 @@ func (c *Clients) Leftover() string {
 	switch {
 	case len(c.Conns)+len(c.touched)+len(c.resumed) > 0:
 		return fmt.Sprintf("%d connections are registered, and %d are waiting to be served", len(c.Conns), len(c.touched)+len(c.resumed))
+	case len(c.attended) > 0:
+		return fmt.Sprintf("%d connections count as having held or withdrawn publishes", len(c.attended))
 	case len(c.early)+len(c.ending) > 0:
 		return fmt.Sprintf("%d requests are waiting for the recovery, and deletions for %d partitions", len(c.early), len(c.ending))
 	case len(c.Works) > 0:

@@ -26,6 +26,7 @@ type Consensus struct {
 
 	survey    survey
 	aside     aside
+	sweeping  sweeping
 	measureAt uint64 // Tick at which keepRoomForSnapshots next measures the groups.
 
 	// Absences counts the times that this node may have missed changes of the metadata, because it was

@@ -67,6 +67,7 @@ func (c *Consensus) prepare(p *proposal.Proposal) {
 	c.Progressed()
 	p.Ticket = c.Token()
 	p.Queued = c.Now.Mono
+	p.Swept = c.sweeping.failures
 	c.encode(p)
 }
 
@@ -155,12 +156,16 @@ func (c *Consensus) submit(s *Replica, rule holdRule, fx *step.Effects) (blocked
 	o := &s.Proposed
 	for c.Quarantine == "" && s.Serving != 0 && o.Handed < o.Len() {
 		if o.Handed == len(o.All) {
-			if !c.admitNext(s, rule, fx) {
+			if !c.sweepNextTurn(s, fx) || !c.admitNext(s, rule, fx) {
 				return false
 			}
 			continue
 		}
 		p := o.All[o.Handed]
+		if c.needsSweep(p) {
+			c.sweep(s, p, fx)
+			continue
+		}
 		if p.Term != 0 {
 			fx.Point(step.PointProposedAgain)
 		}

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"pestle/broker/proposal"
+	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -31,8 +32,8 @@ const (
 	refusalBudget = 2000
 )
 
-// busyText explains to a client why a publish was refused under overload.
-const busyText = "the cluster is busy: publishes arrive faster than it can store them; nothing was stored, so slow down and try again"
+// BusyText explains to a client why a publish was refused under overload.
+const BusyText = "the cluster is busy: publishes arrive faster than it can store them; nothing was stored, so slow down and try again"
 
 // shedding is the state of the refusals in one group. Its times are monotonic.
 type shedding struct {
@@ -69,30 +70,60 @@ type shedTimer struct {
 
 func (t shedTimer) Expire(now step.Time, fx *step.Effects) {
 	c, s := t.c, t.replica
-	commits := now.Mono-s.shedding.appliedAt < busyWait && now.Mono-s.shedding.resumedAt >= busyWait
-	if !commits || s.Serving == 0 || s.Incoming != nil {
+	if !c.mayShed(s) {
 		return
 	}
-	longest := max(busyWait, RequestTimeout-busyWait-2*s.admission.window.Latency())
 	refused := 0
-	lanes := s.Proposed.Shed(now.Mono-longest, now.Mono-busyWait, func(p *proposal.Proposal) bool {
+	visited := s.Proposed.Shed(now.Mono-s.longestWait(), now.Mono-busyWait, func(p *proposal.Proposal) bool {
 		refused += len(p.Waiting)
 		c.refuseAsBusy(s, p, fx)
 		return refused < refusalBudget
 	})
-	c.Work.Add(lanes)
+	c.Work.Add(visited)
 	if refused >= refusalBudget {
 		c.Deadlines.Set(&s.shedding.timer, now.Mono+1, t)
 	}
 }
 
+// mayShed reports whether a long wait in a group's lanes means overload.
+func (c *Consensus) mayShed(s *Replica) bool {
+	commits := c.Now.Mono-s.shedding.appliedAt < busyWait && c.Now.Mono-s.shedding.resumedAt >= busyWait
+	return commits && s.Serving != 0 && s.Incoming == nil
+}
+
+// longestWait returns the longest time that a publish may wait for its submission, in ns.
+func (s *Replica) longestWait() int64 {
+	return max(busyWait, RequestTimeout-busyWait-2*s.admission.window.Latency())
+}
+
+// ShedsLate reports whether a publish that was held back since a monotonic time comes too late for its lane. The
+// caller must then refuse it as busy. The publish may become firm, so it needs time for a lane that still grows.
+func (c *Consensus) ShedsLate(to state.Placement, arrived int64, fx *step.Effects) bool {
+	s := c.Replica(to.Group)
+	waited := c.Now.Mono - arrived
+	ahead := int64(0)
+	if queued, ok := s.Proposed.OldestQueued(c.topicOf(to.Partition)); ok {
+		ahead = c.Now.Mono - queued
+	}
+	if !c.mayShed(s) || waited+2*ahead <= s.longestWait() {
+		return false
+	}
+	c.noteBusy(s, waited, fx)
+	return true
+}
+
 func (c *Consensus) refuseAsBusy(s *Replica, p *proposal.Proposal, fx *step.Effects) {
+	c.noteBusy(s, c.Now.Mono-p.Arrived, fx)
+	c.notifyRefused(p, proposal.Refusal{Cause: proposal.CauseBusy, Text: BusyText}, fx)
+}
+
+// noteBusy records that a publish is refused after it has waited for some ns.
+func (c *Consensus) noteBusy(s *Replica, waited int64, fx *step.Effects) {
 	s.shedding.busyUntil = c.Now.Mono + busyFor
 	if c.Now.Mono >= s.shedding.quietUntil {
 		s.shedding.quietUntil = c.Now.Mono + busyWarningInterval
 		fx.Warn("busy: refusing publishes that cannot be committed in time", step.Int("group", s.ID),
-			step.Int("waited_ms", (c.Now.Mono-p.Queued)/step.Millisecond), step.Int("commit_ms", s.admission.window.Latency()/step.Millisecond),
+			step.Int("waited_ms", waited/step.Millisecond), step.Int("commit_ms", s.admission.window.Latency()/step.Millisecond),
 			step.Advice("slow down the producers, or check the disks and the links between the nodes"))
 	}
-	c.notifyRefused(p, proposal.Refusal{Cause: proposal.CauseBusy, Text: busyText}, fx)
 }

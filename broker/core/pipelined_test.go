@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/broker/client"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
 )
@@ -69,15 +70,15 @@ func TestRefusalOfPipelinedPublishesIsTrueOfAll(t *testing.T) {
 	}
 }
 
-func TestStopDoesNotDenyAPipelinedPublishThatItStores(t *testing.T) {
+func TestStopStoresNothingBehindAPublishThatItRefuses(t *testing.T) {
 	c, r := followerOfFullTopic(t)
 	producer := r.dial()
 	c.settle()
 	producer.pipeline("new", "u")
 	r.step(step.Event{Kind: step.EvStop})
 	c.pass(second)
-	producer.want(mixedOutcome("the broker is stopping"))
-	c.nodes[c.topicLeader()].wantStoredIn("u", 1)
+	producer.want("E_PUB_FAILED " + client.StopText)
+	c.nodes[c.topicLeader()].wantStoredIn("u", 0)
 }
 
 func TestBusyNodeStoresNothingBehindARefusal(t *testing.T) {

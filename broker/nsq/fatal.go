@@ -38,9 +38,9 @@ func saysUnknown(text string) bool {
 	return cause.Status != 0 && cause.Unknown
 }
 
-// matchesErrorsInOrder reports whether the client is known to give the error for a command to that
+// MatchesErrorsInOrder reports whether the client is known to give the error for a command to that
 // command alone.
-func (s *Session) matchesErrorsInOrder(slot Slot) bool {
+func (s *Session) MatchesErrorsInOrder(slot Slot) bool {
 	return slot > s.identified && strings.Contains(s.identity.UserAgent, "go-nsq/")
 }
 
@@ -49,7 +49,7 @@ func (s *Session) matchesErrorsInOrder(slot Slot) bool {
 func (s *Session) prepareFatal(a *answer) (ready bool) {
 	switch {
 	case len(s.responses) == 1:
-	case s.matchesErrorsInOrder(s.first):
+	case s.MatchesErrorsInOrder(s.first):
 		a.last, s.draining = false, true
 	case a.effect == mayBeStored:
 	case s.queued[mayBeStored] > 0:

@@ -36,6 +36,7 @@ const (
 
 // Enqueue puts a publish in the lane of a topic.
 func (o *List) Enqueue(p *Proposal, topic uint32) {
+	p.Arrived = p.Queued
 	p.lane = publishLane | uint64(topic)
 	o.lanes.Push(p.lane, turn{publish: p})
 }
@@ -55,8 +56,28 @@ func (o *List) CancelClaim(c *Claim) {
 // leaveLane takes a publish out of its lane for good.
 func (o *List) leaveLane(p *Proposal) {
 	o.lanes.Remove(p.lane, turn{publish: p})
-	p.lane = 0
+	o.noteLeft(p)
 	o.Close(p)
+}
+
+// noteLeft records that a publish is no longer in its lane.
+func (o *List) noteLeft(p *Proposal) {
+	if p.firmBytes > 0 {
+		o.firm[p.lane] -= p.firmBytes
+		if o.firm[p.lane] == 0 {
+			delete(o.firm, p.lane)
+		}
+	}
+	p.lane = 0
+}
+
+// OldestQueued returns the time at which the first publish in a topic's lane was proposed, or false if it has none.
+func (o *List) OldestQueued(topic uint32) (int64, bool) {
+	t, ok := o.lanes.First(publishLane | uint64(topic))
+	if !ok {
+		return 0, false
+	}
+	return t.publish.Queued, true
 }
 
 // InLanes returns the number of publishes and claims that wait for their turn.
@@ -84,6 +105,9 @@ func (o *List) Pending() iter.Seq[*Proposal] {
 // NextBytes returns the size of the entry whose turn it is. Some lane must have one.
 func (o *List) NextBytes() int { return o.lanes.Next().First().bytes() }
 
+// NextPublish returns the publish whose turn it is, or nil for a claim. Some lane must have one of the two.
+func (o *List) NextPublish() *Proposal { return o.lanes.Next().First().publish }
+
 func (t turn) bytes() int {
 	if t.publish != nil {
 		return len(t.publish.Data)
@@ -98,7 +122,7 @@ func (o *List) AdmitNext(fx *step.Effects) {
 	o.lanes.Charge(t.bytes())
 	o.lanes.Shift(lane)
 	if p := t.publish; p != nil {
-		p.lane = 0
+		o.noteLeft(p)
 		o.Append(p)
 		return
 	}
@@ -106,26 +130,51 @@ func (o *List) AdmitNext(fx *step.Effects) {
 	t.claim.Granted(fx)
 }
 
-// Shed removes the publishes that were proposed before a monotonic time, and passes each to refuse. It stops
-// when refuse returns false. A lane that has lost a publish loses those before strictBefore too, until it is
-// empty. Shed returns the number of lanes that it has visited.
+// Shed removes the publishes that arrived before a monotonic time and are not firm. It passes those of each entry
+// to refuse, which must not change the lanes, and stops when refuse returns false. A lane that has lost a publish
+// loses those before strictBefore too, until it is empty. Shed returns the number of lanes and entries that it
+// has visited.
 func (o *List) Shed(before, strictBefore int64, refuse func(*Proposal) (more bool)) (visited int) {
+	more := true
 	for _, lane := range o.lanes.Lanes() {
-		visited++
-		for lane.Len() > 0 {
-			p, limit := lane.First().publish, before
+		n := 0
+		for ; more && n < lane.Len(); n++ {
+			p, limit := lane.At(n).publish, before
 			if lane.Marked {
 				limit = strictBefore
 			}
-			if p == nil || p.Queued >= limit {
+			if p == nil || p.Arrived >= limit {
 				break
 			}
-			lane.Marked = true
-			o.leaveLane(p)
-			if !refuse(p) {
-				return visited
+			if refused := o.shedEntry(p); refused != nil {
+				lane.Marked = true
+				more = refuse(refused)
 			}
 		}
+		o.lanes.Prune(lane, n, func(t turn) bool { return t.publish.lane == 0 })
+		visited += 1 + n
 	}
 	return visited
+}
+
+// shedEntry returns a proposal with the publishes of p that are not firm, or nil if there are none. If p has no
+// others, the caller must remove it from its lane.
+func (o *List) shedEntry(p *Proposal) *Proposal {
+	o.Close(p)
+	if p.firmBytes == 0 {
+		o.noteLeft(p)
+		return p
+	}
+	if p.shed {
+		return nil
+	}
+	p.shed = true
+	loose := p.extract(func(s *Share) bool { return !s.firm })
+	if len(p.Waiting) == 0 {
+		o.noteLeft(p)
+	}
+	if len(loose) == 0 {
+		return nil
+	}
+	return &Proposal{Kind: p.Kind, Arrived: p.Arrived, Waiting: loose}
 }

@@ -29,6 +29,8 @@ type Proposal struct {
 	Partition uint32   // For a publish, the target partition.
 	Delay     int64    // For a publish, the deferral of its messages, in ns.
 	Queued    int64    // Monotonic time at which it was proposed.
+	Arrived   int64    // For a publish, the same time, or the arrival of its oldest publish that was held back.
+	Swept     uint64   // For a publish, the number of failures in pipelines when it last had no withdrawn waiter.
 	Waiting   []Waiter // Waiters to notify when the proposal is committed or refused.
 
 	Term      uint64 // Term of the leader to which the proposal was submitted; 0 if not yet submitted.
@@ -43,7 +45,9 @@ type Proposal struct {
 	// Deprecated: InTransit has no effect.
 	InTransit int
 
-	lane uint64 // Key of the lane in which a publish waits; 0 once it has left the lane.
+	lane      uint64 // Key of the lane in which a publish waits; 0 once it has left the lane.
+	firmBytes int    // Bytes of the publishes that became firm in the lane.
+	shed      bool   // The entry has lost all publishes that are not firm.
 
 	removed int // Number of bytes cut from the payload because publishes were withdrawn.
 
@@ -74,6 +78,10 @@ type Share struct {
 	// publish that was stored earlier.
 	Skipped       state.SkipReason // Why the messages were not stored; 0 if they were.
 	Offset, Count uint64
+
+	Pipeline *Pipeline // For a publish, its pipeline, or nil.
+	Position uint64    // Position in the pipeline, above 0.
+	firm     bool      // The publish is never shed.
 
 	Cause Cause // Why the proposal was refused; set before Waiter.Failed is called.
 }
@@ -184,6 +192,7 @@ type List struct {
 	submittedBytes int  // Total size of the payloads in All[:Handed].
 	reordered      bool // All may not be sorted by Ticket.
 	lanes          flow.Queue[turn]
+	firm           map[uint64]int // Sum of Proposal.firmBytes in each lane that has any.
 
 	Gathering map[uint32]*Proposal // By partition, the unsubmitted proposal into which further publishes are batched.
 	Usual     int                  // Size hint for the next publish proposal: the payload size of the last one, or 0 once the hint is used.

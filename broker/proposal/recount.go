@@ -13,6 +13,9 @@ func (o *List) Miscounted(hint int) string {
 	if size := payloadBytes(o.All[:o.Handed]); size != o.submittedBytes {
 		return fmt.Sprintf("the submitted proposals have %d bytes, but count as %d", size, o.submittedBytes)
 	}
+	if o.InLanes() == 0 && len(o.firm) > 0 {
+		return fmt.Sprintf("%d empty lanes count firm publishes", len(o.firm))
+	}
 	gathering, used, allocated := 0, 0, 0
 	for p := range o.Pending() {
 		if o.Gathering[p.Partition] == p {

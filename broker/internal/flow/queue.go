@@ -37,6 +37,17 @@ func (q *Queue[T]) Has(key uint64) bool {
 	return l != nil && len(l.items) > 0
 }
 
+// Open returns the number of open lanes, some of which may be empty.
+func (q *Queue[T]) Open() int { return len(q.order) }
+
+// First returns the oldest item in the lane of a key, or false if it has none.
+func (q *Queue[T]) First(key uint64) (item T, ok bool) {
+	if !q.Has(key) {
+		return item, false
+	}
+	return q.byKey[key].First(), true
+}
+
 // Push appends an item to the lane of a key.
 func (q *Queue[T]) Push(key uint64, item T) {
 	l := q.byKey[key]
@@ -122,6 +133,20 @@ func (q *Queue[T]) Remove(key uint64, item T) bool {
 	return true
 }
 
+// Prune removes the selected items among the first n of a lane, in time proportional to n.
+func (q *Queue[T]) Prune(l *Lane[T], n int, selected func(T) bool) {
+	gap := n
+	for _, item := range slices.Backward(l.items[:n]) {
+		if !selected(item) {
+			gap--
+			l.items[gap] = item
+		}
+	}
+	clear(l.items[:gap])
+	l.items = l.items[gap:]
+	q.removed(l, gap)
+}
+
 // Discard removes all items from the lane of a key.
 func (q *Queue[T]) Discard(key uint64) {
 	if l := q.byKey[key]; l != nil {
@@ -160,6 +185,9 @@ func (l *Lane[T]) Len() int { return len(l.items) }
 
 // First returns the oldest item. The lane must not be empty.
 func (l *Lane[T]) First() T { return l.items[0] }
+
+// At returns the item that has i older ones before it.
+func (l *Lane[T]) At(i int) T { return l.items[i] }
 
 // lanes is a heap with the lane that has got the fewest bytes at its top.
 type lanes[T comparable] []*Lane[T]
