@@ -1,0 +1,107 @@
+package core
+
+import (
+	"fmt"
+	"testing"
+
+	"pestle/broker/step"
+	"pestle/internal/testsize"
+)
+
+// The tests in this file check how several loads share the links into each node.
+
+// sharedLinks returns a cluster with the topics t0 to t4. Only t0 and t4 have the same group.
+func sharedLinks(t *testing.T, rate int64) *slowLinks {
+	t.Helper()
+	testsize.Slow(t)
+	c := newCluster(t, 3, step.Config{FileSize: 16 << 20, DataGroups: 4})
+	for i := range 5 {
+		c.createChannel(fmt.Sprint("t", i), "ch")
+	}
+	l := newSlowLinks(c, map[uint64]int64{1: rate, 2: rate, 3: rate})
+	l.shared = true
+	return l
+}
+
+// offer returns a load on a topic, at the node that is some places after the topic's leader.
+func (l *slowLinks) offer(topic string, after uint64, size int, rate int64) *offeredLoad {
+	leader := l.leader(l.nodes[1].core.Meta.ByName[topic].Group)
+	load := newOfferedLoad(l.nodes[(leader-1+after)%3+1], size, rate)
+	load.topic = topic
+	return load
+}
+
+func (l *slowLinks) runLoads(length int64, loads ...*offeredLoad) {
+	l.run(length, func() {
+		for _, load := range loads {
+			load.advance()
+		}
+	})
+}
+
+func wantOnlyAcks(t *testing.T, load *offeredLoad) {
+	t.Helper()
+	if len(load.outcomes) != 1 || load.outcomes[""] == 0 {
+		t.Errorf("the outcomes of topic %s are %v, want only acknowledgements", load.topic, load.outcomes)
+	}
+}
+
+func wantAcksAndRefusals(t *testing.T, load *offeredLoad) {
+	t.Helper()
+	if len(load.outcomes) != 2 || load.outcomes[""] == 0 || load.outcomes["REFUSED"] == 0 {
+		t.Errorf("the outcomes of topic %s are %v, want only acknowledgements and REFUSED", load.topic, load.outcomes)
+	}
+}
+
+// Each message takes longer on its links than an election timeout.
+func TestLargeMessagesOnSlowLinksCauseNoElection(t *testing.T) {
+	const capacity, size = 1 << 20, 1000 << 10
+	c := sharedLinks(t, capacity)
+	terms := c.terms(1)
+	quiet := c.offer("t2", 0, 100, 1000)
+	c.runLoads(10*second, c.offer("t0", 0, size, 2*capacity), quiet)
+	if now := c.terms(1); now != terms {
+		t.Errorf("there were %d elections", now-terms)
+	}
+	wantOnlyAcks(t, quiet)
+}
+
+// A follower's proposals take longer than the leader's own, and must still get their share.
+func TestTopicAtAFollowerGetsItsShare(t *testing.T) {
+	const capacity = 1 << 20
+	c := sharedLinks(t, capacity)
+	loud := c.offer("t0", 0, 32<<10, 2*capacity)
+	c.runLoads(5*second, loud)
+	modest := c.offer("t4", 1, 8<<10, capacity/4)
+	c.runLoads(10*second, loud, modest)
+	wantOnlyAcks(t, modest)
+	wantAcksAndRefusals(t, loud)
+}
+
+// Each group could commit with one follower, and leave the other so far behind that its publishes time out.
+func TestOverloadAtEveryNodeLeavesNoOutcomeUnknown(t *testing.T) {
+	const capacity = 400 << 10
+	c := sharedLinks(t, capacity)
+	var loads []*offeredLoad
+	for _, topic := range []string{"t0", "t1", "t2"} {
+		for after := range uint64(3) {
+			loads = append(loads, c.offer(topic, after, 8<<10, capacity/2))
+		}
+	}
+	c.runLoads(25*second, loads...)
+	for _, load := range loads {
+		wantAcksAndRefusals(t, load)
+	}
+}
+
+func TestDistantNodesUseTheirLinks(t *testing.T) {
+	const capacity = 2 << 20
+	c := sharedLinks(t, capacity)
+	c.delay = 100 * step.Millisecond
+	load := c.offer("t0", 0, 16<<10, capacity*7/10)
+	c.runLoads(10*second, load)
+	wantOnlyAcks(t, load)
+	if len(load.pending) > 50 {
+		t.Errorf("%d publishes are still unanswered, which is more than half a second of the load", len(load.pending))
+	}
+}
