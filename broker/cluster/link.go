@@ -62,6 +62,7 @@ type link struct {
 	stuck    int    // Ticks since the last Receipt, while data is under way.
 
 	lateUntil uint64 // Tick until which the link counts as late.
+	lateBonus int64  // Time that is added to its target meanwhile, in ns.
 	clock     peerClock
 	received  flow.Rate // Rate of the peer's frames.
 	partial   []partialItem
@@ -128,8 +129,13 @@ func (p *Peers) IsCongested(to uint64) bool {
 	return l.underWay > 0 && l.window.Latency() > 2*l.clock.doubt+outboundTarget/2
 }
 
-// NoteLate records that the link to a node carries entries that were committed without that node.
-func (p *Peers) NoteLate(to uint64) { p.linkTo(to).lateUntil = p.Ticks + lateTicks }
+// NoteLate records that the link to a node carries entries that were committed without that node, while they
+// waited for some time, in ns.
+func (p *Peers) NoteLate(to uint64, waited int64) {
+	l := p.linkTo(to)
+	l.lateUntil = p.Ticks + lateTicks
+	l.lateBonus = min(waited/lateShare, maxLateBonus)
+}
 
 // DelayTicks returns the time for which the link to a node may delay an item and its response.
 func (p *Peers) DelayTicks(to uint64) int {

@@ -18,9 +18,11 @@ const (
 
 	linkBonus = 100 * step.Millisecond // See flow.Limits.Bonus.
 	// A group commits at the pace of its faster followers, so one that has fallen behind on a shared link would
-	// never catch up. Its link gets lateBonus more than the others, for lateTicks after it has carried late entries.
-	lateBonus = 30 * step.Millisecond
-	lateTicks = 16
+	// never catch up. Its link gets a longer target than the others, by 1/lateShare of the time that its entries
+	// have waited, up to maxLateBonus. That lasts for lateTicks.
+	lateShare    = 12
+	maxLateBonus = 120 * step.Millisecond
+	lateTicks    = 16
 )
 
 // peerClock relates a peer's monotonic clock to this node's. All times are in ns.
@@ -48,7 +50,7 @@ func (c *peerClock) note(sent, peerTime, now int64) {
 func (p *Peers) limitsOf(l *link) flow.Limits {
 	limits := flow.Limits{Target: outboundTarget + min(l.clock.wayBack, maxReturn), Spare: linkSpare, Gain: 1, Bonus: linkBonus}
 	if p.Ticks < l.lateUntil {
-		limits.Target += lateBonus
+		limits.Target += l.lateBonus
 	}
 	return limits
 }

@@ -39,12 +39,13 @@ func (c *Consensus) sendAppend(s *Replica, m *pb.Message) {
 }
 
 func (c *Consensus) sendAppendLater(s *Replica, m *pb.Message, size int) {
+	queued := c.Now.Mono
 	c.peers.SendDataLater(m.GetTo(), s.appendStream(), size, func(dst []byte) []byte {
 		last := m.GetIndex() + uint64(len(m.GetEntries()))
 		switch {
 		case last == m.GetIndex() || last > s.Applied:
 		case s.needsEntries(m.GetTo(), last, m.GetTerm()):
-			c.peers.NoteLate(m.GetTo())
+			c.peers.NoteLate(m.GetTo(), c.Now.Mono-queued)
 		default:
 			m.Entries = nil
 		}

@@ -58,7 +58,7 @@ func (w *Window) End(now int64, t Trip, bytes int64, rival Rate, l Limits) {
 	carried := scale(w.arrived-t.arrived, min(target, 2*took+maxSurge), took)
 	least := w.Rate.In(now, l.Target) / 2                                          // One small trip says little about the capacity.
 	most := l.Gain * scale(w.recent.read(now, recentPeriod), target, recentPeriod) // One lucky trip says little too.
-	if w.latest > target {
+	if w.latest > target && w.arrived-t.arrived > 4*l.Spare { // A window that is just opening fills nothing.
 		w.fullUntil = now + fullFor
 	}
 	if now < w.fullUntil { // The rate is the capacity, and a bunch of arrivals shows no more.
