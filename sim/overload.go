@@ -31,7 +31,9 @@ type overloadRun struct {
 	clients *loadClients
 	body    []byte
 
-	topics        []*loadTopic
+	topics                   []*loadTopic
+	compactions, compactedAt int64 // number of the rounds of compaction, and time of the last one
+
 	backlog, dead *loadTopic             // nil unless the overload needs them
 	moved         map[nsq.MessageID]bool // the dead letters that have arrived
 	created       int                    // number of topics created so far
@@ -165,6 +167,7 @@ func (r *overloadRun) offerLoad() {
 	r.loaded, r.ended = false, r.now()
 	r.trickle()
 	if r.Beside == scenarios.BesideReset {
+		r.stability.Reset(r.now())
 		for _, b := range r.members {
 			r.peerStreams.Reset(r.now(), b.host)
 		}
@@ -183,8 +186,8 @@ func (r *overloadRun) noteStored(t *loadTopic, entry *broker, bytes int64) {
 func (r *overloadRun) noteDeadLetter(t *loadTopic, at *broker) {
 	if r.loaded {
 		leader := r.leaders[r.backlog.group].number
-		r.usage.Store(t.name, leader, leader, r.Size)
-		r.usage.Relay(t.name, leader, at.number, r.Size)
+		r.usage.Store(t.name, leader, leader, r.deadLetterSize())
+		r.usage.Relay(t.name, leader, at.number, r.deadLetterSize())
 	}
 }
 
@@ -201,6 +204,9 @@ func (r *overloadRun) observeBrokers() {
 	now := r.now()
 	if n := r.points[step.PointTimeoutNow]; n > r.handOvers {
 		r.handOvers, r.handedOverAt = n, now
+	}
+	if n := r.points[step.PointBodyMoved]; n > r.compactions {
+		r.compactions, r.compactedAt = n, now
 	}
 	handsOver := now < r.handedOverAt+handOverTakes
 	nodes := make([]overload.Node, len(r.members))
@@ -250,13 +256,19 @@ func (r *overloadRun) record(format string, args ...any) {
 
 func (r *overloadRun) deadLetters() int64 { return int64(len(r.backlog.publishes)) * failingChannels }
 
+// deadLetterSize returns the size of a dead letter's body, and roughly of the headers that say why it died.
+func (r *overloadRun) deadLetterSize() int64 {
+	const headers = 200
+	return r.Size + headers
+}
+
 // checkThroughput checks the rule overload-throughput.
 func (r *overloadRun) checkThroughput() {
 	for _, t := range r.topicsOf(loudTopic, deadTopic) {
 		capacity := r.BytesPerSecond * r.offeredTime / second
 		switch {
 		case t.kind == deadTopic:
-			t.offered, capacity = r.deadLetters()*r.Size, r.BytesPerSecond*r.For/second
+			t.offered, capacity = r.deadLetters()*r.deadLetterSize(), r.BytesPerSecond*r.For/second
 			if len(r.Loud) > 0 && r.Burst > 0 { // the backlog is too small to fill the pauses
 				capacity = r.BytesPerSecond * r.offeredTime / second
 			}
@@ -321,6 +333,9 @@ func (r *overloadRun) leftOver() string {
 		if r.stability.LaggedSince(b.number, r.now()) {
 			return b.name + " still lags"
 		}
+	}
+	if r.Bottleneck == scenarios.BottleneckDisk && r.now() < r.compactedAt+second {
+		return "a journal is still being compacted"
 	}
 	return ""
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"slices"
@@ -17,6 +18,10 @@ const (
 	maxItemBytes = 96 << 20
 	// pieceHead is the most bytes of a Piece before its data.
 	pieceHead = 32
+	// Frames can overtake each other, so a receiver keeps some unfinished items of each stream, and some pieces
+	// behind a gap in each of them.
+	maxPartialItems = 4
+	maxEarlyPieces  = 4 * piecesPerWindow
 	// partialTicks is how long the first pieces of an item wait for the next one.
 	partialTicks = 2 * giveUpTicks
 )
@@ -74,8 +79,54 @@ type partialItem struct {
 	stream Stream
 	id     uint64
 	size   uint64
-	body   []byte
-	grewAt uint64 // Tick of the last piece.
+	body   []byte       // The item up to its first gap.
+	early  []earlyPiece // Pieces behind a gap, in the order of their offsets.
+	grewAt uint64       // Tick of the last piece.
+}
+
+// earlyPiece is a piece that has overtaken an earlier one.
+type earlyPiece struct {
+	offset uint64
+	data   []byte
+}
+
+// add records a piece, unless it is a duplicate.
+func (x *partialItem) add(offset uint64, data []byte) {
+	if offset > uint64(len(x.body)) {
+		i, found := slices.BinarySearchFunc(x.early, offset, func(p earlyPiece, at uint64) int { return cmp.Compare(p.offset, at) })
+		if !found && len(x.early) < maxEarlyPieces {
+			x.early = slices.Insert(x.early, i, earlyPiece{offset, slices.Clone(data)})
+		}
+		return
+	}
+	if offset == uint64(len(x.body)) {
+		x.body = append(x.body, data...)
+	}
+	for len(x.early) > 0 && x.early[0].offset == uint64(len(x.body)) {
+		x.body = append(x.body, x.early[0].data...)
+		x.early = slices.Delete(x.early, 0, 1)
+	}
+}
+
+// partialOf returns the position in l.partial of the item with a number, and adds the item if it is new.
+func (l *link) partialOf(stream Stream, id, size uint64) int {
+	oldest, others := 0, 0
+	for i := range slices.Backward(l.partial) {
+		x := &l.partial[i]
+		if x.stream != stream {
+			continue
+		}
+		if x.id == id && x.size == size {
+			return i
+		}
+		oldest = i
+		others++
+	}
+	if others >= maxPartialItems {
+		l.partial = slices.Delete(l.partial, oldest, oldest+1)
+	}
+	l.partial = append(l.partial, partialItem{stream: stream, id: id, size: size, body: make([]byte, 0, min(size, maxPiece))})
+	return len(l.partial) - 1
 }
 
 // ReadLinkItem handles a Piece, a Mark or a Receipt. If a piece completes an item, it returns the item's kind
@@ -108,20 +159,9 @@ func (l *link) readPiece(d *codec.Decoder, tick uint64) (kind byte, whole []byte
 	case size > maxItemBytes || offset > size || uint64(len(d.In)) > size-offset:
 		return 0, nil, errors.New("the piece lies outside its item")
 	}
-	i := slices.IndexFunc(l.partial, func(x partialItem) bool { return x.stream == stream })
-	if i < 0 {
-		i = len(l.partial)
-		l.partial = append(l.partial, partialItem{stream: stream})
-	}
+	i := l.partialOf(stream, id, size)
 	x := &l.partial[i]
-	if offset == 0 && x.id != id {
-		*x = partialItem{stream: stream, id: id, size: size, body: make([]byte, 0, min(size, maxPiece))}
-	}
-	isNext := x.id == id && x.size == size && offset == uint64(len(x.body))
-	if !isNext { // The piece is a duplicate, or an earlier one was lost.
-		return 0, nil, nil
-	}
-	x.body = append(x.body, d.In...)
+	x.add(offset, d.In)
 	x.grewAt = tick
 	if uint64(len(x.body)) < size {
 		return 0, nil, nil

@@ -99,7 +99,7 @@ func TestDistantNodesUseTheirLinks(t *testing.T) {
 	c := sharedLinks(t, capacity)
 	c.delay = 100 * step.Millisecond
 	load := c.offer("t0", 0, 16<<10, capacity*7/10)
-	c.runLoads(10*second, load)
+	c.runLoads(20*second, load)
 	wantOnlyAcks(t, load)
 	if len(load.pending) > 50 {
 		t.Errorf("%d publishes are still unanswered, which is more than half a second of the load", len(load.pending))

@@ -124,3 +124,14 @@ func TestCheckRecovered(t *testing.T) {
 	wantBreach(t, CheckRecovered("t", before, append(taking(1), Publish{Sent: 1, Answered: 2, Failure: "busy"})), "failed")
 	wantBreach(t, CheckRecovered("t", before, append(taking(1), Publish{Sent: second})), "took more than")
 }
+
+func TestResetExcusesOnlyTheElectionsSoonAfterIt(t *testing.T) {
+	for at, want := range map[int64]string{second: "", 3 * second: "started term 2"} {
+		var s Stability
+		s.Observe(0, healthy(1))
+		s.Reset(0)
+		nodes := healthy(1)
+		nodes[1].Replicas[0] = Replica{Term: 2, Applied: 1, Stands: true}
+		wantBreach(t, s.Observe(at, nodes), want)
+	}
+}

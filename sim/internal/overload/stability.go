@@ -32,9 +32,10 @@ type Replica struct {
 // Stability checks that overload alone causes no election, and makes no node unready. A node that lags
 // may be unready, and may lose its leaderships and get them back. The zero value is ready to use.
 type Stability struct {
-	groups    []groupState
-	laggedAt  map[uint64]int64
-	Elections int // number of new terms, including the allowed ones
+	groups     []groupState
+	laggedAt   map[uint64]int64
+	faultUntil int64
+	Elections  int // number of new terms, including the allowed ones
 }
 
 type groupState struct {
@@ -46,6 +47,9 @@ type progress struct {
 	at    int64
 	index uint64
 }
+
+// Reset records that the links were reset. That is a fault: the heartbeats that a full link held are lost.
+func (s *Stability) Reset(now int64) { s.faultUntil = now + lagLingers }
 
 // LaggedSince reports whether a node has lagged at or after the given time.
 func (s *Stability) LaggedSince(node uint64, since int64) bool {
@@ -71,6 +75,9 @@ func (s *Stability) Observe(now int64, nodes []Node) (found *invariant.Breach) {
 		if found == nil {
 			found = b
 		}
+	}
+	if now < s.faultUntil {
+		return nil
 	}
 	if found != nil {
 		return found
