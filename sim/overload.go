@@ -272,6 +272,9 @@ func (r *overloadRun) checkThroughput() {
 			if len(r.Loud) > 0 && r.Burst > 0 { // the backlog is too small to fill the pauses
 				capacity = r.BytesPerSecond * r.offeredTime / second
 			}
+			if r.leaders[t.group] != r.leaders[r.backlog.group] { // a letter counts only once it is relayed too
+				capacity /= 2
+			}
 		case r.Beside == scenarios.BesideSnapshot: // the snapshot's bytes are not counted, and it may take half
 			capacity /= 2
 		case r.Beside == scenarios.BesideSlowNode: // the other nodes are a majority, and can carry everything
@@ -349,6 +352,9 @@ func (r *overloadRun) checkRecovery() {
 	}
 	if r.backlog != nil {
 		work += int64(len(r.backlog.publishes)*len(r.backlog.channels)) * r.Size
+	}
+	if r.dead != nil { // the headers, and the copy for a consumer at another node
+		work += r.deadLetters() * (2*r.deadLetterSize() - r.Size)
 	}
 	patience := overload.Soon + work*100/overload.MostPercent*second/r.capacity()
 	if !r.pass(patience, func() bool { return r.leftOver() == "" }) {
