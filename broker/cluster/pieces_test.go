@@ -35,6 +35,23 @@ func TestLateCopyOfAFirstPieceDoesNotRestartItsItem(t *testing.T) {
 	r.wantItems(item{Raft, longBody('a')})
 }
 
+func TestOvertakenPieceStillCompletesItsItem(t *testing.T) {
+	r := newLinkRig(t)
+	var first []byte
+	r.copies = func(f Frame) int {
+		if first != nil {
+			return 1
+		}
+		first = f.Append(nil)
+		return 0
+	}
+	r.send(appends, longBody('a'))
+	r.finish()
+	r.wantItems()
+	r.deliver(r.receiver, first)
+	r.wantItems(item{Raft, longBody('a')})
+}
+
 func TestPiecesOfSeveralStreamsInterleave(t *testing.T) {
 	r := newLinkRig(t)
 	long := bytes.Repeat(longBody('a'), 3)

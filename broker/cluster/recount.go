@@ -1,12 +1,10 @@
 package cluster
 
-import (
-	"fmt"
-	"slices"
-)
+import "fmt"
 
 // These fields are not totals. Lists with one element for each node or cluster ID: Peers.Voters,
-// Peers.reported, Peers.otherIDs. A budget for each step: link.sentNow. A time: link.stuck.
+// Peers.reported, Peers.otherIDs. A budget for each step: link.sentNow. Times: link.stuck,
+// link.lateBonus.
 
 // Miscounted checks the running totals of the links against a recount. It describes the first
 // mismatch, or returns "" if there is none. Call it between steps.
@@ -37,12 +35,14 @@ func (l *link) miscounted() string {
 	if waiting != l.waiting.Len() {
 		return fmt.Sprintf("%d items wait, but count as %d", waiting, l.waiting.Len())
 	}
-	for i, x := range l.partial {
+	unfinished := map[Stream]int{}
+	for _, x := range l.partial {
 		if uint64(len(x.body)) > x.size {
 			return fmt.Sprintf("%d bytes of an item of %d have arrived", len(x.body), x.size)
 		}
-		if slices.ContainsFunc(l.partial[:i], func(other partialItem) bool { return other.stream == x.stream }) {
-			return fmt.Sprintf("stream %+v has two unfinished items", x.stream)
+		unfinished[x.stream]++
+		if unfinished[x.stream] > maxPartialItems {
+			return fmt.Sprintf("stream %+v has %d unfinished items", x.stream, unfinished[x.stream])
 		}
 	}
 	return ""
