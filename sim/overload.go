@@ -181,13 +181,12 @@ func (r *overloadRun) noteStored(t *loadTopic, entry *broker, bytes int64) {
 	}
 }
 
-// noteDeadLetter records that a dead letter has reached a consumer at a broker. It is stored in the group of its
+// noteDeadLetter records that a dead letter has reached its consumer. It is stored in the group of its
 // source, whichever group its topic began in.
-func (r *overloadRun) noteDeadLetter(t *loadTopic, at *broker) {
+func (r *overloadRun) noteDeadLetter(t *loadTopic) {
 	if r.loaded {
 		leader := r.leaders[r.backlog.group].number
 		r.usage.Store(t.name, leader, leader, r.deadLetterSize())
-		r.usage.Relay(t.name, leader, at.number, r.deadLetterSize())
 	}
 }
 
@@ -272,9 +271,6 @@ func (r *overloadRun) checkThroughput() {
 			if len(r.Loud) > 0 && r.Burst > 0 { // the backlog is too small to fill the pauses
 				capacity = r.BytesPerSecond * r.offeredTime / second
 			}
-			if r.leaders[t.group] != r.leaders[r.backlog.group] { // a letter counts only once it is relayed too
-				capacity /= 2
-			}
 		case r.Beside == scenarios.BesideSnapshot: // the snapshot's bytes are not counted, and it may take half
 			capacity /= 2
 		case r.Beside == scenarios.BesideSlowNode: // the other nodes are a majority, and can carry everything
@@ -353,8 +349,8 @@ func (r *overloadRun) checkRecovery() {
 	if r.backlog != nil {
 		work += int64(len(r.backlog.publishes)*len(r.backlog.channels)) * r.Size
 	}
-	if r.dead != nil { // the headers, and the copy for a consumer at another node
-		work += r.deadLetters() * (2*r.deadLetterSize() - r.Size)
+	if r.dead != nil { // the headers
+		work += r.deadLetters() * (r.deadLetterSize() - r.Size)
 	}
 	patience := overload.Soon + work*100/overload.MostPercent*second/r.capacity()
 	if !r.pass(patience, func() bool { return r.leftOver() == "" }) {

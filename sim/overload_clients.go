@@ -166,6 +166,9 @@ func (r *overloadRun) connectProducer(t *loadTopic) {
 // consume keeps a topic's consumers at its leader, so that no delivery needs a link between brokers.
 func (r *overloadRun) consume(t *loadTopic) {
 	leader := r.leaders[t.group]
+	if t.kind == deadTopic { // a dead letter stays in the group of its source
+		leader = r.leaders[r.backlog.group]
+	}
 	for i, old := range t.consumers {
 		if old != nil && !old.closed && old.broker == leader {
 			continue
@@ -191,6 +194,6 @@ func (r *overloadRun) answerDelivery(t *loadTopic, c *loadConn, n *nsq.Notice) {
 	c.client.Finish(n.ID)
 	if t.kind == deadTopic && !r.moved[n.ID] {
 		r.moved[n.ID] = true
-		r.noteDeadLetter(t, c.broker)
+		r.noteDeadLetter(t)
 	}
 }

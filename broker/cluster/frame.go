@@ -176,7 +176,7 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 }
 
 // Flush keeps an item buffer above maxRetainedItemBytes for retainedTicks after one was last needed.
-const maxRetainedItemBytes, retainedTicks = 640 << 10, 8
+const maxRetainedItemBytes, retainedTicks = 64 << 10, 8
 
 // frameBytes is the maximum total size of the items in one frame, unless a single item is
 // larger.

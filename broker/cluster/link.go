@@ -62,7 +62,9 @@ type link struct {
 	stuck    int    // Ticks since the last Receipt, while data is under way.
 
 	lateUntil uint64 // Tick until which the link counts as late.
-	lateBonus int64  // Time that is added to its target meanwhile, in ns.
+	lateBy    int64  // Time for which its last late entries have waited, in ns.
+	distance  int64  // Round trip without a queue, in ns.
+	nextProbe uint64 // Tick from which the distance may be measured again.
 	clock     peerClock
 	received  flow.Rate // Rate of the peer's frames.
 	partial   []partialItem
@@ -70,6 +72,7 @@ type link struct {
 
 // mark describes the data between two Mark items.
 type mark struct {
+	alone bool // Hardly any data was under way before the Mark.
 	id    uint64
 	sent  int64 // Monotonic time of the Mark.
 	bytes int64
@@ -134,7 +137,7 @@ func (p *Peers) IsCongested(to uint64) bool {
 func (p *Peers) NoteLate(to uint64, waited int64) {
 	l := p.linkTo(to)
 	l.lateUntil = p.Ticks + lateTicks
-	l.lateBonus = min(waited/lateShare, maxLateBonus)
+	l.lateBy = waited
 }
 
 // DelayTicks returns the time for which the link to a node may delay an item and its response.
@@ -181,6 +184,9 @@ func (p *Peers) takesAtOnce(l *link, s Stream, size int) bool {
 
 // sendOn adds a data item to the next frame, and counts it against the link's window.
 func (p *Peers) sendOn(l *link, kind byte, size int, body func(dst []byte) []byte) {
+	if l.paced && l.underWay <= probeBytes-idBytes && size > linkSpare/2 && p.Ticks >= l.nextProbe {
+		p.probe(l)
+	}
 	before := len(p.out[l.node])
 	p.Compose(l.node, kind, size, body)
 	size = len(p.out[l.node]) - before
@@ -188,17 +194,29 @@ func (p *Peers) sendOn(l *link, kind byte, size int, body func(dst []byte) []byt
 	if !l.paced {
 		return
 	}
+	p.count(l, size)
+	if l.open.bytes >= int64(p.pieceBytes(l)) {
+		p.sendMark(l)
+	}
+}
+
+// count records that bytes are under way.
+func (p *Peers) count(l *link, bytes int) {
 	if l.underWay == 0 {
 		l.markedAt = p.Ticks
 	}
 	if l.open.bytes == 0 {
 		l.open.trip = l.window.Begin(p.Now.Mono)
 	}
-	l.open.bytes += int64(size)
-	l.underWay += int64(size)
-	if l.open.bytes >= int64(p.pieceBytes(l)) {
-		p.sendMark(l)
-	}
+	l.open.bytes += int64(bytes)
+	l.underWay += int64(bytes)
+}
+
+// probe sends a Mark ahead of a large item on a nearly empty link, to measure the distance.
+func (p *Peers) probe(l *link) {
+	p.count(l, idBytes)
+	l.nextProbe = p.Ticks + probeTicks
+	p.sendMark(l)
 }
 
 // sendMark asks for a Receipt for all data that is under way.
@@ -206,6 +224,7 @@ func (p *Peers) sendMark(l *link) {
 	if l.open.bytes > 0 {
 		l.open.id = p.nextID()
 		l.open.sent = p.Now.Mono
+		l.open.alone = l.underWay <= probeBytes
 		l.marks = append(l.marks, l.open)
 		l.open = mark{}
 	}
@@ -234,6 +253,7 @@ func (p *Peers) readReceipt(l *link, id uint64, peerTime int64) {
 	if last < 0 {
 		return
 	}
+	p.noteDistance(l, l.marks[last])
 	l.clock.note(l.marks[last].sent, peerTime, p.Now.Mono)
 	for _, m := range l.marks[:last+1] {
 		l.underWay -= m.bytes
@@ -266,7 +286,7 @@ func (l *link) giveUp() {
 // TickLinks does the periodic work of the links. Call it on every tick.
 func (p *Peers) TickLinks() {
 	for _, l := range p.links {
-		l.forgetPartialItems(p.Ticks)
+		p.forgetPartialItems(l)
 		if l.underWay == 0 {
 			continue
 		}

@@ -160,7 +160,7 @@ func TestMiscountedFindsAWrongTotal(t *testing.T) {
 		"a forgotten mark":    func(l *link) { l.marks = l.marks[1:] },
 		"an old peer":         func(l *link) { l.paced = false },
 		"an overlong item":    func(l *link) { l.partial = []partialItem{{size: 1, body: []byte("ab")}} },
-		"two items in a lane": func(l *link) { l.partial = make([]partialItem, 2) },
+		"too many unfinished": func(l *link) { l.partial = make([]partialItem, maxPartialItems+1) },
 	} {
 		r := newLinkRig(t)
 		r.send(appends, longBody('a'))

@@ -8,6 +8,7 @@ import (
 
 	"pestle/broker/codec"
 	"pestle/broker/state"
+	"pestle/broker/step"
 )
 
 // A data item that would occupy a link for too long travels as several Piece items, between which control
@@ -22,7 +23,8 @@ const (
 	// behind a gap in each of them.
 	maxPartialItems = 4
 	maxEarlyPieces  = 4 * piecesPerWindow
-	// partialTicks is how long the first pieces of an item wait for the next one.
+	// The first pieces of an item wait partialTicks for the next one, or idleTicks if the peer sends no data.
+	idleTicks    = 60
 	partialTicks = 2 * giveUpTicks
 )
 
@@ -43,12 +45,27 @@ func (x *waitingItem) appendTo(dst []byte) []byte {
 	return append(dst, x.body...)
 }
 
+// A relayed byte counts once more for each priceStep that the link's appends are late, up to maxPrice times.
+const (
+	priceStep = 50 * step.Millisecond
+	maxPrice  = 16
+)
+
+// priceOf returns how many times the bytes of a stream count against its lane. Deliveries yield to late appends,
+// because another follower commits the entries, so nothing else would keep the node from falling behind.
+func (p *Peers) priceOf(l *link, s Stream) int {
+	if s.Kind != Relay || p.Ticks >= l.lateUntil {
+		return 1
+	}
+	return int(min(1+l.lateBy/priceStep, maxPrice))
+}
+
 // sendNext sends the item whose turn it is, or the next piece of it.
 func (p *Peers) sendNext(l *link) {
 	lane := l.waiting.Next()
 	x := lane.First()
 	if x.sent == 0 && p.fitsInPiece(l, x.size) {
-		l.waiting.Charge(x.size)
+		l.waiting.Charge(x.size * p.priceOf(l, x.stream))
 		l.waiting.Shift(lane)
 		p.sendOn(l, x.stream.Kind, x.size, x.appendTo)
 		return
@@ -67,7 +84,7 @@ func (p *Peers) sendNext(l *link) {
 		dst = codec.AppendUint(codec.AppendUint(dst, uint64(len(x.body))), uint64(x.sent))
 		return append(dst, data...)
 	})
-	l.waiting.Charge(len(data))
+	l.waiting.Charge(len(data) * p.priceOf(l, x.stream))
 	x.sent += len(data)
 	if x.sent == len(x.body) {
 		l.waiting.Shift(lane)
@@ -125,7 +142,7 @@ func (l *link) partialOf(stream Stream, id, size uint64) int {
 	if others >= maxPartialItems {
 		l.partial = slices.Delete(l.partial, oldest, oldest+1)
 	}
-	l.partial = append(l.partial, partialItem{stream: stream, id: id, size: size, body: make([]byte, 0, min(size, maxPiece))})
+	l.partial = append(l.partial, partialItem{stream: stream, id: id, size: size, body: make([]byte, 0, min(size, 8*minPiece))})
 	return len(l.partial) - 1
 }
 
@@ -188,6 +205,10 @@ func (p *Peers) IsArriving(s Stream) bool {
 	return false
 }
 
-func (l *link) forgetPartialItems(tick uint64) {
-	l.partial = slices.DeleteFunc(l.partial, func(x partialItem) bool { return tick-x.grewAt >= partialTicks })
+func (p *Peers) forgetPartialItems(l *link) {
+	patience := uint64(partialTicks)
+	if l.received.In(p.Now.Mono, idleTicks*p.Config.Tick) < minPiece {
+		patience = idleTicks
+	}
+	l.partial = slices.DeleteFunc(l.partial, func(x partialItem) bool { return p.Ticks-x.grewAt >= patience })
 }

@@ -4,7 +4,7 @@ import "fmt"
 
 // These fields are not totals. Lists with one element for each node or cluster ID: Peers.Voters,
 // Peers.reported, Peers.otherIDs. A budget for each step: link.sentNow. Times: link.stuck,
-// link.lateBonus.
+// link.lateBy, link.distance.
 
 // Miscounted checks the running totals of the links against a recount. It describes the first
 // mismatch, or returns "" if there is none. Call it between steps.

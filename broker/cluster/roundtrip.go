@@ -48,11 +48,41 @@ func (c *peerClock) note(sent, peerTime, now int64) {
 }
 
 func (p *Peers) limitsOf(l *link) flow.Limits {
-	limits := flow.Limits{Target: outboundTarget + min(l.clock.wayBack, maxReturn), Spare: linkSpare, Gain: 1, Bonus: linkBonus}
+	limits := flow.Limits{Target: outboundTarget + l.distance/2 + min(l.clock.wayBack, maxReturn), Distance: l.distance, Spare: linkSpare, Gain: 1, Bonus: linkBonus}
 	if p.Ticks < l.lateUntil {
-		limits.Target += l.lateBonus
+		limits.Target += min(l.lateBy/lateShare, maxLateBonus)
 	}
 	return limits
+}
+
+const (
+	// A Mark measures the distance if at most probeBytes are before it on its link.
+	probeBytes  = 1 << 10
+	probeTicks  = 40 // Shortest time between two Marks that are sent only for that.
+	maxDistance = 400 * step.Millisecond
+)
+
+// noteDistance records the round trip of a Mark. A longer one than before counts only if no queue can explain
+// it.
+func (p *Peers) noteDistance(l *link, m mark) {
+	took := min(p.Now.Mono-m.sent, maxDistance)
+	if took < l.distance {
+		l.distance = took
+	}
+	if !m.alone || p.busiest.In(p.Now.Mono, took) > linkSpare {
+		return
+	}
+	l.distance = took
+}
+
+// Distance returns the round trip without a queue to the most distant active peer, in ns.
+func (p *Peers) Distance() (longest int64) {
+	for _, l := range p.links {
+		if l.distance > longest && p.Active(l.node) {
+			longest = l.distance
+		}
+	}
+	return longest
 }
 
 // RoundTrip returns the longest recent round trip of any link, as far as a window allows for it, in ns.

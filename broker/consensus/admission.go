@@ -55,12 +55,13 @@ type proposer struct {
 // follower's proposal crosses twice as often. It also leaves time for two small commits, because the window
 // would otherwise shrink to nothing where those are slow.
 func (c *Consensus) limitsOf(s *Replica) flow.Limits {
-	links := c.peers.RoundTrip()
+	links, distance := c.peers.RoundTrip(), c.peers.Distance()
 	if !s.Leads {
 		links *= 2
+		distance *= 2
 	}
-	target := max(minTarget, links+syncTime, min(2*s.admission.floor, maxTarget))
-	return flow.Limits{Target: target, Spare: spareWindow, Gain: admissionGain, Bonus: admissionBonus}
+	target := max(minTarget, max(links, distance*3/2)+syncTime, min(2*s.admission.floor, maxTarget))
+	return flow.Limits{Target: target, Distance: distance, Spare: spareWindow, Gain: admissionGain, Bonus: admissionBonus}
 }
 
 // windowOf returns how many bytes of this node's proposals may be submitted to a group and not yet applied.

@@ -103,7 +103,8 @@ func (c *Consensus) chunkBytes() uint64 {
 const windowPieces = 64
 
 func (c *Consensus) transferLimits() flow.Limits {
-	return flow.Limits{Target: minTarget, Spare: int64(c.chunkBytes()), Gain: 1}
+	distance := c.peers.Distance()
+	return flow.Limits{Target: minTarget + distance, Distance: distance, Spare: int64(c.chunkBytes()), Gain: 1}
 }
 
 // windowBytes returns how many bytes of messages a transfer may request at once.

@@ -94,14 +94,58 @@ func TestOverloadAtEveryNodeLeavesNoOutcomeUnknown(t *testing.T) {
 	}
 }
 
+// The window of a link and that of the log must not hold each other down.
 func TestDistantNodesUseTheirLinks(t *testing.T) {
-	const capacity = 2 << 20
+	const capacity, size = 8 << 20, 64 << 10
+	for _, delay := range []int64{25, 100} {
+		for after := range uint64(2) {
+			c := sharedLinks(t, capacity)
+			c.delay = delay * step.Millisecond
+			load := c.offer("t0", after, size, capacity/2)
+			c.runLoads(8*second, load)
+			if len(load.outcomes) != 1 || len(load.pending) > capacity/2/size {
+				t.Errorf("with a delay of %d ms at node %d after the leader, the outcomes are %v, and %d publishes have none", delay, after, load.outcomes, len(load.pending))
+			}
+		}
+	}
+}
+
+func TestDistantLinkStaysOpenForAnOccasionalLargeMessage(t *testing.T) {
+	c := sharedLinks(t, 16<<20)
+	c.delay = 50 * step.Millisecond
+	load := c.offer("t0", 0, 512<<10, 0)
+	for range 3 {
+		load.slowest = 0
+		load.send()
+		c.runLoads(3*second, load)
+	}
+	if roundTrip := 2 * c.delay; load.slowest > 2*roundTrip {
+		t.Errorf("the third message took %d ms", load.slowest/step.Millisecond)
+	}
+}
+
+// The link to the follower cannot carry each message twice. The other follower commits them meanwhile.
+func TestRelayedConsumerDoesNotMakeItsNodeFallBehind(t *testing.T) {
+	const capacity = 1 << 20
 	c := sharedLinks(t, capacity)
-	c.delay = 100 * step.Millisecond
-	load := c.offer("t0", 0, 16<<10, capacity*7/10)
-	c.runLoads(20*second, load)
-	wantOnlyAcks(t, load)
-	if len(load.pending) > 50 {
-		t.Errorf("%d publishes are still unanswered, which is more than half a second of the load", len(load.pending))
+	quiet := c.offer("t4", 1, 100, 1000)
+	consumer := quiet.dial()
+	consumer.Subscribe("t0", "ch")
+	consumer.Ready(200)
+	loud := c.offer("t0", 0, 16<<10, capacity*7/10)
+	delivered := 0
+	c.run(20*second, func() {
+		quiet.advance()
+		loud.advance()
+		for _, n := range consumer.deliveries() {
+			consumer.Finish(n.ID)
+			delivered++
+		}
+	})
+	if quiet.slowest > 2*second {
+		t.Errorf("a publish at the consumer's node took %d ms", quiet.slowest/step.Millisecond)
+	}
+	if delivered < loud.outcomes[""]/4 {
+		t.Errorf("the consumer got %d of %d messages, but the link has room for three in seven", delivered, loud.outcomes[""])
 	}
 }

@@ -130,6 +130,9 @@ func (o *List) AdmitNext(fx *step.Effects) {
 	t.claim.Granted(fx)
 }
 
+// loneGrace is the least time that a lane with one entry may wait longer than a lane that has lost a publish.
+const loneGrace = 1500 * step.Millisecond
+
 // Shed removes the publishes that arrived before a monotonic time and are not firm. It passes those of each entry
 // to refuse, which must not change the lanes, and stops when refuse returns false. A lane that has lost a publish
 // loses those before strictBefore too, until it is empty. Shed returns the number of lanes and entries that it
@@ -142,6 +145,8 @@ func (o *List) Shed(before, strictBefore int64, refuse func(*Proposal) (more boo
 			p, limit := lane.At(n).publish, before
 			if lane.Marked {
 				limit = strictBefore
+			} else if lane.Len() == 1 { // The lane has waited for the window, and not for itself.
+				limit = min(before, strictBefore-loneGrace)
 			}
 			if p == nil || p.Arrived >= limit {
 				break

@@ -9,6 +9,13 @@ const (
 	equalPercent = 85
 	// fullFor is the time for which a path counts as full after a trip has missed its target.
 	fullFor = 2000 * step.Millisecond
+	// A path counts as distant from a round trip of minDistance. Opening its window takes long, so the window
+	// lasts for distantMemory, and shrinks only when a trip misses its target. While a full window causes a
+	// queue of less than shortQueue, it grows by distantGrowth in each round trip.
+	minDistance   = 10 * step.Millisecond
+	distantMemory = 60_000 * step.Millisecond
+	shortQueue    = 50 * step.Millisecond
+	distantGrowth = 3
 	// recentPeriod is the time whose arrivals limit the growth of a window.
 	recentPeriod = 200 * step.Millisecond
 	// memoryTrips is the number of round trips for which a window outlives the last arrival, if they exceed its target.
@@ -17,10 +24,11 @@ const (
 
 // Limits configures a Window.
 type Limits struct {
-	Target int64 // Time in which the bytes under way should arrive, in ns.
-	Spare  int64 // Bytes that may always be under way.
-	Bonus  int64 // Most time that is added to the target while a rival is faster, in ns.
-	Gain   int64 // Factor by which the window may exceed what has recently arrived in that time.
+	Distance int64 // Time of a trip without any queue, in ns; 0 if unknown. Target must allow for it.
+	Target   int64 // Time in which the bytes under way should arrive, in ns.
+	Spare    int64 // Bytes that may always be under way.
+	Bonus    int64 // Most time that is added to the target while a rival is faster, in ns.
+	Gain     int64 // Factor by which the window may exceed what has recently arrived in that time.
 }
 
 // Window decides how many bytes may be under way: as many as arrive in the target time. It trusts only
@@ -58,14 +66,34 @@ func (w *Window) End(now int64, t Trip, bytes int64, rival Rate, l Limits) {
 	carried := scale(w.arrived-t.arrived, min(target, 2*took+maxSurge), took)
 	least := w.Rate.In(now, l.Target) / 2                                          // One small trip says little about the capacity.
 	most := l.Gain * scale(w.recent.read(now, recentPeriod), target, recentPeriod) // One lucky trip says little too.
-	if w.latest > target && w.arrived-t.arrived > 4*l.Spare { // A window that is just opening fills nothing.
+	if w.latest > target && w.arrived-t.arrived > 4*l.Spare {                      // A window that is just opening fills nothing.
 		w.fullUntil = now + fullFor
 	}
 	if now < w.fullUntil { // The rate is the capacity, and a bunch of arrivals shows no more.
 		most = min(most, w.Rate.In(now, target)*3/2)
 	}
-	w.earned = min(max(carried, least), most)
+	earned := min(max(carried, least), most)
+	if l.Distance >= minDistance {
+		w.earned = w.distantSize(now, w.arrived-t.arrived, earned, target, l)
+		w.expiry = now + distantMemory
+		return
+	}
+	w.earned = earned
 	w.expiry = now + max(l.Target, memoryTrips*w.latest)
+}
+
+// distantSize returns the bytes that a distant path has earned, given those that arrived during the last trip
+// and those that a near path would have earned.
+func (w *Window) distantSize(now, arrived, earned, target int64, l Limits) int64 {
+	if w.latest > target {
+		return earned
+	}
+	before := w.Size(now, l) - l.Spare
+	wasUsed := 2*arrived >= before
+	if wasUsed && w.latest < l.Distance+shortQueue {
+		earned = max(earned, distantGrowth*arrived)
+	}
+	return max(earned, before)
 }
 
 // withBonus lengthens a target by half of itself for each time that the rival's rate exceeds the sender's own.

@@ -58,15 +58,6 @@ func (u *Usage) Store(topic string, entry, leader uint64, bytes int64) {
 	}
 }
 
-// Relay records that bytes of a stored topic went from a leader to the node of a consumer.
-func (u *Usage) Relay(topic string, leader, node uint64, bytes int64) {
-	if leader != node && u.Bottleneck != scenarios.BottleneckDisk {
-		r := u.link(leader, node)
-		u.carried[r] += bytes
-		u.flows[topic].uses[r] = true
-	}
-}
-
 func (u *Usage) link(from, to uint64) resource {
 	switch u.Bottleneck {
 	case scenarios.BottleneckIn:
