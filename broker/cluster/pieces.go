@@ -159,7 +159,8 @@ func (p *Peers) ReadLinkItem(from uint64, kind byte, body []byte) (wholeKind byt
 		p.sendReceipt(from, id)
 		return 0, nil, nil
 	}
-	if peerTime := int64(d.Fixed64()); d.Err == nil {
+	peerTime := int64(d.Fixed64())
+	if d.Err == nil {
 		p.readReceipt(l, id, peerTime)
 	}
 	return 0, nil, d.Err

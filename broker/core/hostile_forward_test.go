@@ -35,7 +35,9 @@ func itemKinds(data []byte) (kinds []byte) {
 	}
 	d := codec.Decoder{In: f.Items}
 	for len(d.In) > 0 {
-		switch kind, body := d.Byte(), d.Bytes(); kind {
+		kind := d.Byte()
+		body := d.Bytes()
+		switch kind {
 		case cluster.Mark, cluster.Receipt:
 		case cluster.Piece:
 			kinds = append(kinds, body[0])

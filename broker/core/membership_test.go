@@ -340,7 +340,8 @@ func TestJoiningNodeReportsProgress(t *testing.T) {
 	c.bootJoining(2, 1)
 	var pending []uint64
 	for i := 0; !completed(c.nodes[1], addRequest(2)); i++ {
-		if c.step(); i%2 == 0 { // Let time pass while the snapshot is transferred.
+		c.step()
+		if i%2 == 0 { // Let time pass while the snapshot is transferred.
 			c.now.Mono += 25 * step.Millisecond
 			c.nodes[1].now, c.nodes[2].now = c.now, c.now
 		}

@@ -61,7 +61,8 @@ func (c *Delivery) stopMoves(ch *Channel) {
 
 // wake makes the mover continue in the next event loop step.
 func (m *mover) wake() {
-	if c := m.ch.core; len(m.queue) > 0 && !m.timer.IsSet() && !m.claim.IsWaiting() {
+	c := m.ch.core
+	if len(m.queue) > 0 && !m.timer.IsSet() && !m.claim.IsWaiting() {
 		c.Deadlines.Set(&m.timer, c.Now.Mono+1, m)
 	}
 }

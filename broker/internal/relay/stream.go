@@ -133,7 +133,8 @@ func (s *stream) tick() {
 	if s.sent == s.acked {
 		return
 	}
-	if s.stuck++; s.stuck >= s.resendAt+resendTicks+s.delay {
+	s.stuck++
+	if s.stuck >= s.resendAt+resendTicks+s.delay {
 		s.resend, s.recovery = true, s.sent
 		s.resendAt = s.stuck + min(s.stuck, maxResendTicks) - resendTicks
 	}
