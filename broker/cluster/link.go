@@ -67,6 +67,8 @@ type link struct {
 	nextProbe uint64 // Tick from which the distance may be measured again.
 	clock     peerClock
 	received  flow.Rate // Rate of the peer's frames.
+	busyAt    uint64    // Tick of the last sign that the peer has more pieces to send.
+	lastMark  uint64    // Number of the last Mark from the peer.
 	partial   []partialItem
 }
 
@@ -268,6 +270,9 @@ func (p *Peers) readReceipt(l *link, id uint64, peerTime int64) {
 func (p *Peers) noteFrame(l *link, f Frame) {
 	l.received.Add(p.Now.Mono, int64(len(f.Items)))
 	p.busiest.Raise(p.Now.Mono, l.received)
+	if len(f.Items) >= minPiece {
+		l.busyAt = p.Ticks
+	}
 	if l.paced && !f.Paced { // The peer was restarted with an older release.
 		l.giveUp()
 	}

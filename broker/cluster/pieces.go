@@ -23,8 +23,9 @@ const (
 	// behind a gap in each of them.
 	maxPartialItems = 4
 	maxEarlyPieces  = 4 * piecesPerWindow
-	// The first pieces of an item wait partialTicks for the next one, or idleTicks if the peer sends no data.
-	idleTicks    = 60
+	// The first pieces of an item wait partialTicks for the next one, or idleTicks if the peer is active,
+	// but shows no sign of having more.
+	idleTicks    = 20
 	partialTicks = 2 * giveUpTicks
 )
 
@@ -156,6 +157,10 @@ func (p *Peers) ReadLinkItem(from uint64, kind byte, body []byte) (wholeKind byt
 	}
 	id := d.Fixed64()
 	if kind == Mark && d.Err == nil {
+		if id == l.lastMark { // The peer waits for a Receipt, perhaps to send the next piece.
+			l.busyAt = p.Ticks
+		}
+		l.lastMark = id
 		p.sendReceipt(from, id)
 		return 0, nil, nil
 	}
@@ -208,7 +213,7 @@ func (p *Peers) IsArriving(s Stream) bool {
 
 func (p *Peers) forgetPartialItems(l *link) {
 	patience := uint64(partialTicks)
-	if l.received.In(p.Now.Mono, idleTicks*p.Config.Tick) < minPiece {
+	if p.Ticks-l.busyAt >= idleTicks && p.HeardAfter(l.node, l.busyAt+idleTicks/2) {
 		patience = idleTicks
 	}
 	l.partial = slices.DeleteFunc(l.partial, func(x partialItem) bool { return p.Ticks-x.grewAt >= patience })

@@ -23,7 +23,7 @@ func TestLateCopyOfAFirstPieceDoesNotRestartItsItem(t *testing.T) {
 	r := newLinkRig(t)
 	var first []byte
 	r.copies = func(f Frame) int {
-		if first == nil {
+		if first == nil && hasKind(f, Piece) {
 			first = f.Append(nil)
 		}
 		return 1
@@ -39,7 +39,7 @@ func TestOvertakenPieceStillCompletesItsItem(t *testing.T) {
 	r := newLinkRig(t)
 	var first []byte
 	r.copies = func(f Frame) int {
-		if first != nil {
+		if first != nil || !hasKind(f, Piece) {
 			return 1
 		}
 		first = f.Append(nil)

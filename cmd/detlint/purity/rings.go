@@ -25,6 +25,7 @@ var Pestle = Rings{
 	{Path: "pestle/broker/core"},
 	{Path: "pestle/broker/delivery"},
 	{Path: "pestle/broker/index"},
+	{Path: "pestle/broker/internal/flow"},
 	{Path: "pestle/broker/internal/guard"},
 	{Path: "pestle/broker/internal/waits"},
 	{Path: "pestle/broker/internal/journalv1"},
