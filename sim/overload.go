@@ -364,6 +364,10 @@ func (r *overloadRun) checkRecovery() {
 	r.pass(calmTime)
 	to := r.now()
 	r.pass(overload.AnswerWithin, func() bool { return !slices.ContainsFunc(r.topics, func(t *loadTopic) bool { return t.awaits(to) }) })
+	if r.Bottleneck == scenarios.BottleneckDisk && r.compactedAt >= from {
+		r.record("the latency afterwards is not checked, because compaction has used the limited disks")
+		return
+	}
 	for _, t := range r.produced() {
 		before, after := t.sentBetween(0, r.began), t.sentBetween(from, to)
 		r.record("%s before: %s; after: %s", t.name, overload.Describe(before), overload.Describe(after))

@@ -48,7 +48,7 @@ func (c *peerClock) note(sent, peerTime, now int64) {
 }
 
 func (p *Peers) limitsOf(l *link) flow.Limits {
-	limits := flow.Limits{Target: outboundTarget + l.distance/2 + min(l.clock.wayBack, maxReturn), Distance: l.distance, Spare: linkSpare, Gain: 1, Bonus: linkBonus}
+	limits := flow.Limits{Target: outboundTarget + l.distance/2 + min(l.clock.wayBack, maxReturn), Distance: l.distance, Spare: linkSpare, Gain: 1, Gentle: true, Bonus: linkBonus}
 	if p.Ticks < l.lateUntil {
 		limits.Target += min(l.lateBy/lateShare, maxLateBonus)
 	}

@@ -278,14 +278,15 @@ func (c *Consensus) Hangs() int64 {
 	return 0
 }
 
-// aboutToLead reports whether this node is a candidate or has won the election, while the
-// other active voters form a majority without it.
+// aboutToLead reports whether this node has won an election and has a possible successor, or is a
+// candidate while the other active voters form a majority without it.
 func (c *Consensus) aboutToLead(s *Replica) bool {
 	if s.Group == nil || c.Quarantine != "" {
 		return false
 	}
 	st, voters := s.Group.Status(), s.Log.Conf.Voters
-	return (st.Elects || st.Leader) && 2*c.peers.Others(voters, nil) > len(voters)
+	others := c.peers.Others(voters, nil)
+	return st.Leader && others > 0 || st.Elects && 2*others > len(voters)
 }
 
 // nextOffer returns the node to which a leader that should not lead transfers next, or 0. It avoids

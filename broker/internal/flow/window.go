@@ -28,6 +28,7 @@ type Limits struct {
 	Target   int64 // Time in which the bytes under way should arrive, in ns.
 	Spare    int64 // Bytes that may always be under way.
 	Bonus    int64 // Most time that is added to the target while a rival is faster, in ns.
+	Gentle   bool  // The queue grows by only half of maxSurge in a round trip, because heartbeats wait in it.
 	Gain     int64 // Factor by which the window may exceed what has recently arrived in that time.
 }
 
@@ -63,7 +64,11 @@ func (w *Window) End(now int64, t Trip, bytes int64, rival Rate, l Limits) {
 
 	target := withBonus(l, w.Rate.In(now, ratePeriod), rival.In(now, ratePeriod))
 	took := max(w.latest, w.previous) // A short trip may see the arrivals of a long one.
-	carried := scale(w.arrived-t.arrived, min(target, 2*took+maxSurge), took)
+	span := 2*took + maxSurge
+	if l.Gentle {
+		span /= 2
+	}
+	carried := scale(w.arrived-t.arrived, min(target, span), took)
 	least := w.Rate.In(now, l.Target) / 2                                          // One small trip says little about the capacity.
 	most := l.Gain * scale(w.recent.read(now, recentPeriod), target, recentPeriod) // One lucky trip says little too.
 	if w.latest > target && w.arrived-t.arrived > 4*l.Spare {                      // A window that is just opening fills nothing.

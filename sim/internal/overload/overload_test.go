@@ -111,8 +111,8 @@ func taking(latency int64) []Publish {
 
 func TestCheckServed(t *testing.T) {
 	within := ServedWithin(1000, 10_000)
-	wantBreach(t, CheckServed("t", taking(2400*millisecond), within), "")
-	wantBreach(t, CheckServed("t", taking(2401*millisecond), within), "5 of its 5 publishes took more than 2400 ms")
+	wantBreach(t, CheckServed("t", taking(2900*millisecond), within), "")
+	wantBreach(t, CheckServed("t", taking(2901*millisecond), within), "5 of its 5 publishes took more than 2900 ms")
 	wantBreach(t, CheckServed("t", append(taking(1), Publish{Sent: second}), within), "1 of its 6 publishes took")
 	wantBreach(t, CheckServed("t", append(taking(1), Publish{Sent: 1, Answered: 2, Failure: "busy"}), within), "1 of its 6 publishes failed")
 }

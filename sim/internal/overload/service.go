@@ -20,8 +20,8 @@ const (
 	LeastTurn = 8 << 10
 
 	// served is the longest wait that still counts as being served under overload, without the time for other
-	// messages. It leaves more than half of the broker's timeout.
-	served = 2 * second
+	// messages. It is half of the broker's timeout.
+	served = 2500 * millisecond
 	// promptly is the longest wait after the overload.
 	promptly = second
 	// hops counts the queues that a publish can meet: to the leader, to a follower, and both ways back.
