@@ -255,8 +255,8 @@ func (p *Peers) readReceipt(l *link, id uint64, peerTime int64) {
 	if last < 0 {
 		return
 	}
-	p.noteDistance(l, l.marks[last])
 	l.clock.note(l.marks[last].sent, peerTime, p.Now.Mono)
+	p.noteDistance(l, l.marks[last])
 	for _, m := range l.marks[:last+1] {
 		l.underWay -= m.bytes
 		l.window.End(p.Now.Mono, m.trip, m.bytes, p.busiest, p.limitsOf(l))

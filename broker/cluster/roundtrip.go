@@ -65,7 +65,8 @@ const (
 // noteDistance records the round trip of a Mark. A longer one than before counts only if no queue can explain
 // it.
 func (p *Peers) noteDistance(l *link, m mark) {
-	took := min(p.Now.Mono-m.sent, maxDistance)
+	wayThere := p.Now.Mono - m.sent - l.clock.wayBack
+	took := min(2*min(wayThere, l.clock.wayBack), maxDistance) // The longer way may have had a queue.
 	if took < l.distance {
 		l.distance = took
 	}

@@ -69,9 +69,12 @@ func (w *Window) End(now int64, t Trip, bytes int64, rival Rate, l Limits) {
 		span /= 2
 	}
 	carried := scale(w.arrived-t.arrived, min(target, span), took)
-	least := w.Rate.In(now, l.Target) / 2                                          // One small trip says little about the capacity.
-	most := l.Gain * scale(w.recent.read(now, recentPeriod), target, recentPeriod) // One lucky trip says little too.
-	if w.latest > target && w.arrived-t.arrived > 4*l.Spare {                      // A window that is just opening fills nothing.
+	recent := w.recent.read(now, recentPeriod)
+
+	// One trip says little about the capacity, whether it was small or lucky.
+	least := min(w.Rate.In(now, l.Target), recent) / 2
+	most := l.Gain * scale(recent, target, recentPeriod)
+	if w.latest > target && w.arrived-t.arrived > 4*l.Spare { // A window that is just opening fills nothing.
 		w.fullUntil = now + fullFor
 	}
 	if now < w.fullUntil { // The rate is the capacity, and a bunch of arrivals shows no more.
