@@ -77,7 +77,7 @@ func (w *Window) End(now int64, t Trip, bytes int64, rival Rate, l Limits) {
 	if w.latest > target && w.arrived-t.arrived > 4*l.Spare { // A window that is just opening fills nothing.
 		w.fullUntil = now + fullFor
 	}
-	if now < w.fullUntil { // The rate is the capacity, and a bunch of arrivals shows no more.
+	if now < w.fullUntil && l.Distance < minDistance { // The rate is the capacity, and a bunch of arrivals shows no more.
 		most = min(most, w.Rate.In(now, target)*3/2)
 	}
 	earned := min(max(carried, least), most)
@@ -98,7 +98,11 @@ func (w *Window) distantSize(now, arrived, earned, target int64, l Limits) int64
 	}
 	before := w.Size(now, l) - l.Spare
 	wasUsed := 2*arrived >= before
-	if wasUsed && w.latest < l.Distance+shortQueue {
+	queue := int64(shortQueue)
+	if !l.Gentle {
+		queue = max(queue, (target-l.Distance)/2)
+	}
+	if wasUsed && w.latest < l.Distance+queue {
 		earned = max(earned, distantGrowth*arrived)
 	}
 	return max(earned, before)
