@@ -79,7 +79,7 @@ func (r *linkRig) carry(from, to *linkEnd) {
 	r.t.Helper()
 	var fx step.Effects
 	from.Flush(true, &fx)
-	if wrong := from.Miscounted(); wrong != "" {
+	if wrong := from.MiscountedLinks(); wrong != "" {
 		r.t.Fatal(wrong)
 	}
 	for _, e := range fx.List {

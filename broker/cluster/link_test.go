@@ -166,7 +166,7 @@ func TestMiscountedFindsAWrongTotal(t *testing.T) {
 		r.send(appends, longBody('a'))
 		r.carry(r.sender, r.receiver)
 		damage(r.sender.linkTo(receiverID))
-		if r.sender.Miscounted() == "" {
+		if r.sender.MiscountedLinks() == "" {
 			t.Errorf("%s: the recount finds nothing", name)
 		}
 	}

@@ -186,7 +186,7 @@ func FuzzReadLinkItem(f *testing.F) {
 			if kind != 0 && (err != nil || !isData(kind) || len(whole) > len(in)) {
 				t.Fatalf("%v yields %v and the error %v", x, item{kind, whole}, err)
 			}
-			if wrong := r.sender.Miscounted(); wrong != "" {
+			if wrong := r.sender.MiscountedLinks(); wrong != "" {
 				t.Fatal(wrong)
 			}
 		}

@@ -6,9 +6,9 @@ import "fmt"
 // Peers.reported, Peers.otherIDs. A budget for each step: link.sentNow. Times: link.stuck,
 // link.lateBy, link.distance.
 
-// Miscounted checks the running totals of the links against a recount. It describes the first
+// MiscountedLinks checks the running totals of the links against a recount. It describes the first
 // mismatch, or returns "" if there is none. Call it between steps.
-func (p *Peers) Miscounted() string {
+func (p *Peers) MiscountedLinks() string {
 	for _, l := range p.links {
 		if wrong := l.miscounted(); wrong != "" {
 			return fmt.Sprintf("the link to node %d: %s", l.node, wrong)

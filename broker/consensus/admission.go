@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pestle/broker/internal/flow"
+	"pestle/broker/internal/guard"
 	"pestle/broker/proposal"
 	"pestle/broker/replica"
 	"pestle/broker/state"
@@ -94,6 +95,7 @@ func (c *Consensus) admitNext(s *Replica, rule holdRule, fx *step.Effects) bool 
 	if rule == holdToGather && s.Leads && c.writer.Gathers() {
 		return false
 	}
+	c.Config.Guards.AddIf(guard.SmallEntryPassed, passing > 0)
 	s.admission.passed = passing
 	s.Proposed.AdmitNext(fx)
 	c.Progressed()

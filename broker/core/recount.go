@@ -14,7 +14,7 @@ import (
 func (c *Core) Miscounted() string {
 	return cmp.Or(
 		c.Deadlines.Miscounted(), c.Shared.Miscounted(), c.writer.Miscounted(c.consensus.Indexes),
-		c.peers.Miscounted(), c.consensus.Miscounted(), c.delivery.Miscounted(), c.relay.Miscounted(), c.clients.Miscounted(),
+		c.peers.MiscountedLinks(), c.consensus.Miscounted(), c.delivery.Miscounted(), c.relay.Miscounted(), c.clients.Miscounted(),
 	)
 }
 

@@ -57,6 +57,7 @@ const (
 	DeadLetterTopicMissing  // A move had to wait for its topic.
 	MoveOutdated            // A channel no longer needed a move when its message had been read.
 	MoveRepeated            // A move failed and was queued again.
+	SmallEntryPassed        // A small entry passed a full window.
 	TooManyDeaths           // A channel reached pause_after_dead.
 	DeadLetterEntryOutdated // A seek, removal or deletion came before the entry of a move.
 	RedriveNotAgreed        // A redrive waited until all partitions had its setting.
@@ -131,6 +132,7 @@ func names() [end]string {
 		DeadLetterTopicMissing:  "dead-letter-topic-missing",
 		MoveOutdated:            "move-outdated",
 		MoveRepeated:            "move-repeated",
+		SmallEntryPassed:        "small-entry-passed",
 		TooManyDeaths:           "too-many-deaths",
 		DeadLetterEntryOutdated: "dead-letter-entry-outdated",
 		RedriveNotAgreed:        "redrive-not-agreed",

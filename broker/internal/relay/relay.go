@@ -135,15 +135,16 @@ func (r *Relay) Run(now step.Time, fx *step.Effects) {
 }
 
 // Exchange redistributes credit, and carries out the sessions that this node has with
-// itself.
-func (r *Relay) Exchange(now step.Time, fx *step.Effects) {
+// itself. It reports whether that made any progress.
+func (r *Relay) Exchange(now step.Time, fx *step.Effects) (moved bool) {
+	before := r.Progress()
 	for {
 		r.lendAll()
 		for _, g := range r.groups {
 			r.resumeStalled(g)
 		}
 		if r.transmitAll(true); len(r.loopback) == 0 {
-			return
+			return r.Progress() != before
 		}
 		r.receiveLooped(now, fx)
 	}
