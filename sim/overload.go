@@ -17,6 +17,9 @@ const (
 	loadTick = 10 * millisecond
 	// calmTime is the length of the periods before and after the load in which latency is measured.
 	calmTime = 1500 * millisecond
+	// calmPeriods is the most periods after the load. Compaction of a limited disk can begin late, and is still
+	// work of the load, so its period is repeated. The last period counts in any case.
+	calmPeriods = 3
 	// returnAfter is the time from the start of the load to the return of the absent follower.
 	returnAfter = second
 	// handOverTakes is the longest time from the offer of a leadership to the election.
@@ -333,7 +336,7 @@ func (r *overloadRun) leftOver() string {
 			return b.name + " still lags"
 		}
 	}
-	if r.Bottleneck == scenarios.BottleneckDisk && r.now() < r.compactedAt+second {
+	if r.compactedSince(r.now() - second) {
 		return "a journal is still being compacted"
 	}
 	return ""
@@ -353,26 +356,47 @@ func (r *overloadRun) checkRecovery() {
 		work += r.deadLetters() * (r.deadLetterSize() - r.Size)
 	}
 	patience := overload.Soon + work*100/overload.MostPercent*second/r.capacity()
-	if !r.pass(patience, func() bool { return r.leftOver() == "" }) {
-		r.applyRule(invariant.OverloadRecovery, 1, &invariant.Breach{Name: invariant.OverloadRecovery, Detail: fmt.Sprintf(
-			"%d ms after the load ended, %s, although there was time to carry all of its messages again", (r.now()-r.ended)/millisecond, r.leftOver())})
-		return
-	}
-	r.record("the load fell %d ms after it ended", (r.now()-r.ended)/millisecond)
-	r.pass(overload.Soon)
-	from := r.now()
-	r.pass(calmTime)
-	to := r.now()
-	r.pass(overload.AnswerWithin, func() bool { return !slices.ContainsFunc(r.topics, func(t *loadTopic) bool { return t.awaits(to) }) })
-	if r.Bottleneck == scenarios.BottleneckDisk && r.compactedAt >= from {
-		r.record("the latency afterwards is not checked, because compaction has used the limited disks")
-		return
+	var from, to int64
+	for range calmPeriods {
+		if !r.awaitFall(patience) {
+			return
+		}
+		from, to = r.passCalmPeriod()
+		if !r.compactedSince(from) {
+			break
+		}
 	}
 	for _, t := range r.produced() {
 		before, after := t.sentBetween(0, r.began), t.sentBetween(from, to)
 		r.record("%s before: %s; after: %s", t.name, overload.Describe(before), overload.Describe(after))
 		r.applyRule(invariant.OverloadRecovery, t.group, overload.CheckRecovered(t.name, before, after))
 	}
+}
+
+// awaitFall reports whether the rest of the load has ended in time.
+func (r *overloadRun) awaitFall(patience int64) bool {
+	if !r.pass(patience, func() bool { return r.leftOver() == "" }) {
+		r.applyRule(invariant.OverloadRecovery, 1, &invariant.Breach{Name: invariant.OverloadRecovery, Detail: fmt.Sprintf(
+			"%d ms after the load ended, %s, although there was time to carry all of its messages again", (r.now()-r.ended)/millisecond, r.leftOver())})
+		return false
+	}
+	r.record("the load fell %d ms after it ended", (r.now()-r.ended)/millisecond)
+	return true
+}
+
+// passCalmPeriod returns the period whose publishes show whether the cluster has recovered. It waits for their responses.
+func (r *overloadRun) passCalmPeriod() (from, to int64) {
+	r.pass(overload.Soon)
+	from = r.now()
+	r.pass(calmTime)
+	to = r.now()
+	r.pass(overload.AnswerWithin, func() bool { return !slices.ContainsFunc(r.topics, func(t *loadTopic) bool { return t.awaits(to) }) })
+	return from, to
+}
+
+// compactedSince reports whether compaction has used a limited disk at or after a time.
+func (r *overloadRun) compactedSince(at int64) bool {
+	return r.Bottleneck == scenarios.BottleneckDisk && r.compactedAt >= at
 }
 
 // overloadReport is the outcome of a run's overload.

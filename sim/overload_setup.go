@@ -197,8 +197,17 @@ func (r *overloadRun) fillBacklog() {
 	r.clients.hangUp(t.producer)
 }
 
-// isFlooded reports whether an overload offers the broker's disk far more than it can store, while the others keep up.
-func (b *broker) isFlooded() bool { return b.epilogue != nil && b.epilogue.flooded == b }
+// isFlooded reports whether the broker waits for a disk to which an overload offers far more than it can
+// store, while the others keep up. A disk that has stored all its writes explains no wait.
+func (b *broker) isFlooded() bool {
+	if b.epilogue == nil || b.epilogue.flooded != b {
+		return false
+	}
+	return slices.ContainsFunc(b.disk.Names(), func(name uint64) bool {
+		file, _ := b.disk.Lookup(name)
+		return b.disk.Dirty(file)
+	})
+}
 
 // setCapacities limits the links or the disks.
 func (r *overloadRun) setCapacities() {

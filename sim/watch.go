@@ -63,10 +63,8 @@ func (b *broker) checkInvariants(now int64) {
 	if slices.Contains(b.fx.Points, step.PointTimeoutNow) {
 		w.HandsOver(b.number)
 	}
-	if slices.Contains(b.fx.Points, step.PointMembersChanged) { // the majority may now need a node that is cut off
-		for group := range groupsOf(b.core) {
-			w.Reigns(group, 0)
-		}
+	if slices.Contains(b.fx.Points, step.PointMembersChanged) {
+		w.ChangesMembers()
 	}
 	if slices.Contains(b.fx.Points, step.PointBodiesFetched) {
 		w.GetsOn(b.number)

@@ -9,6 +9,7 @@ import (
 	"pestle/faults"
 	"pestle/sim/disk"
 	"pestle/sim/invariant"
+	"pestle/sim/network"
 )
 
 func (w *world) runFor(ns int64) { w.run(w.now()+ns, func() bool { return false }) }
@@ -100,4 +101,19 @@ func TestLostWakeUpIsReported(t *testing.T) {
 	channel.Paused, b.nextWake = false, 0
 	b.checkNeedlessWake(w.now())
 	wantViolation(t, w, invariant.NoIdling, "missed a wake-up")
+}
+
+// A follower gets no entries, and the plan knows of no fault. Its disk has nothing to store.
+func TestFloodedDiskDoesNotExcuseAFollowerThatIsStuckOtherwise(t *testing.T) {
+	p := small(t)
+	p.Target.Nodes = 3
+	w := booted(t, p)
+	w.runFor(2 * second)
+	leader := w.brokerOf(w.process(w.leaderOf(w.workloadGroup())))
+	follower := w.brokers[int(leader.number)%len(w.brokers)]
+	w.epilogue = &epilogue{flooded: follower, overloads: true}
+	w.net.Impose(w.now(), 1<<20, leader.host, follower.host, network.Condition{Cut: true})
+	w.watch.reported = []string{invariant.BoundedWaits}
+	w.runFor(7 * second)
+	wantViolation(t, w, invariant.CatchesUp, "follower is stuck")
 }

@@ -12,8 +12,8 @@ import (
 )
 
 // The transport to a peer is one ordered queue, so every item waits for all bytes before it. A link
-// therefore hands the transport only as many bytes of data as arrive within about 0.2 s. The rest waits
-// here, in one fair lane for each Stream. Control items never wait here.
+// therefore hands the transport only as many bytes of data as arrive within outboundTarget. The rest
+// waits here, in one fair lane for each Stream. Control items never wait here.
 //
 // The sender learns what has arrived by putting a Mark between its items, which the receiver answers with
 // a Receipt. A peer of release 0.8.0 or earlier knows neither, so its link has no window.

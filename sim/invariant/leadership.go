@@ -25,6 +25,14 @@ func (w *Watch) Reigns(number uint32, node uint64) {
 	}
 }
 
+// ChangesMembers records a change of the members. The new majority may need a node that is cut off, so no
+// leader counts as connected until Reigns says so again.
+func (w *Watch) ChangesMembers() {
+	for i := range w.groups {
+		w.groups[i].stable.node = 0
+	}
+}
+
 // stuckAfter is how long a lagging follower may make no progress, in ns. It leaves time for
 // a snapshot transfer to start.
 const stuckAfter = 5_000_000_000

@@ -53,6 +53,20 @@ func TestSteadyLead(t *testing.T) {
 	}
 }
 
+func TestChangeOfMembersExcusesOnlyTheElectionsSoonAfterIt(t *testing.T) {
+	const second = int64(1e9)
+	for at, want := range map[int64]string{11 * second: "", 12 * second: invariant.SteadyLead} {
+		w := invariant.New()
+		wants(t, w.Show(1, 1, view{Leads: true, Term: 3}), "")
+		w.Reigns(1, 1)
+		w.Now = 10 * second
+		w.ChangesMembers()
+		w.Reigns(1, 1)
+		w.Now = at
+		wants(t, w.Show(2, 1, view{Term: 4}), want)
+	}
+}
+
 // A broker may only become a voter when it has nearly all entries. The initial voters are
 // exempt.
 func TestVotes(t *testing.T) {
