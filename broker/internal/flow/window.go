@@ -1,6 +1,10 @@
 package flow
 
-import "pestle/broker/step"
+import (
+	"math"
+
+	"pestle/broker/step"
+)
 
 const (
 	// maxSurge is the work that a window may add in one round trip, beyond doubling.
@@ -9,6 +13,8 @@ const (
 	equalPercent = 85
 	// fullFor is the time for which a path counts as full after a trip has missed its target.
 	fullFor = 2000 * step.Millisecond
+	// openingTrips is the number of round trips by which the window of a full path may exceed its target.
+	openingTrips = 8
 	// A path counts as distant from a round trip of minDistance. Opening its window takes long, so the window
 	// lasts for distantMemory, and shrinks only when a trip misses its target. While a full window causes a
 	// queue of less than shortQueue, it grows by distantGrowth in each round trip.
@@ -77,17 +83,24 @@ func (w *Window) End(now int64, t Trip, bytes int64, rival Rate, l Limits) {
 	if w.latest > target && w.arrived-t.arrived > 4*l.Spare { // A window that is just opening fills nothing.
 		w.fullUntil = now + fullFor
 	}
-	if now < w.fullUntil && l.Distance < minDistance { // The rate is the capacity, and a bunch of arrivals shows no more.
-		most = min(most, w.Rate.In(now, target)*3/2)
-	}
-	earned := min(max(carried, least), most)
+	ceiling := w.ceiling(now, target, l)
+	earned := min(max(carried, least), most, ceiling)
 	if l.Distance >= minDistance {
-		w.earned = w.distantSize(now, w.arrived-t.arrived, earned, target, l)
+		w.earned = min(w.distantSize(now, w.arrived-t.arrived, earned, target, l), ceiling)
 		w.expiry = now + distantMemory
 		return
 	}
 	w.earned = earned
 	w.expiry = now + max(l.Target, memoryTrips*w.latest)
+}
+
+// ceiling returns the most bytes that a window may earn. The rate of a full path is its capacity, and a bunch of
+// arrivals shows no more. The longer a path is, the more its rate lags behind a window that is still opening.
+func (w *Window) ceiling(now, target int64, l Limits) int64 {
+	if now >= w.fullUntil {
+		return math.MaxInt64
+	}
+	return w.Rate.In(now, target*3/2+openingTrips*l.Distance)
 }
 
 // distantSize returns the bytes that a distant path has earned, given those that arrived during the last trip

@@ -258,3 +258,16 @@ func TestRaisedRateFollowsTheHighestAndFades(t *testing.T) {
 		t.Error("the rate outlives its period")
 	}
 }
+
+// A lucky trip lets the window of a distant path triple, but a full path has just shown its capacity.
+func TestLuckyTripDoesNotInflateTheWindowOfAFullDistantPath(t *testing.T) {
+	const bytes = 300 << 10
+	limits := Limits{Target: 400 * ms, Distance: minDistance, Spare: 16 << 10, Gain: 4}
+	var w Window
+	late, lucky := w.Begin(0), w.Begin(second-100*ms)
+	w.End(second, late, bytes, Rate{}, limits)
+	w.End(second, lucky, 100, Rate{}, limits)
+	if got := w.Size(second, limits); got > bytes {
+		t.Errorf("the window has %d bytes, but only %d have arrived in a second", got, bytes)
+	}
+}
