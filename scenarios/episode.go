@@ -145,12 +145,12 @@ func (e Episode) Describe() string {
 	case e.Moment == justAfter:
 		phrase += " just after " + impairment
 	case e.Moment == restartInside:
-		phrase += " and the restart during " + impairment
+		phrase += " and a restart during " + impairment
 	case impairment != "":
 		phrase += " during " + impairment
 	}
 	if e.Moment == inRecovery {
-		phrase += " and again in the recovery"
+		phrase += ", repeated during the recovery"
 	}
 	switch e.Queue {
 	case faults.Empty:

@@ -5,7 +5,6 @@ import (
 	"io"
 	"strings"
 
-	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/scenarios"
 )
@@ -34,17 +33,13 @@ func writeNote(out io.Writer, note string) error {
 }
 
 // selectWorldAndPrintNotes returns the world in which the scenario will run, and prints the
-// scenario's notes. If the requested world cannot run the scenario, the error gives the
-// scenario line and the reason.
+// scenario's notes.
 func selectWorldAndPrintNotes(out io.Writer, asked string, s scenarios.Scenario) (world string, err error) {
-	if world, err = chooseWorld(asked, s.Worlds); err == nil {
-		if err := s.RunsIn(world); err != nil { // the scenario lists only the world that runs inside this one
-			return "", err
-		}
-		return world, writeNotes(out, s.In(world))
+	if world, err = chooseWorld(asked, s); err != nil {
+		return "", err
 	}
-	if reason := s.RunsIn(asked); worlds.Exists(asked) && reason != nil {
-		return "", fmt.Errorf("%w\n%w", err, reason)
+	if err := s.RunsIn(world); err != nil { // the scenario lists only the world that runs inside this one
+		return "", err
 	}
-	return "", err
+	return world, writeNotes(out, s.In(world))
 }

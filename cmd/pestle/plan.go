@@ -36,7 +36,7 @@ run's plan.json, and the summary is written to standard error.`,
 			if err != nil {
 				return err
 			}
-			if world, err = chooseWorld(world, scenario.Worlds); err != nil {
+			if world, err = chooseWorld(world, scenario); err != nil {
 				return err
 			}
 			scenario, notes, err := onPresentImage(cmd.Context(), scenario.In(world))

@@ -179,18 +179,22 @@ func seedRange(text string) (first, last uint64, err error) {
 	return first, last, nil
 }
 
-// chooseWorld returns where to run a scenario. It defaults to the
-// first world that the scenario lists, and fails if the requested one is not listed.
-func chooseWorld(asked string, offered []string) (string, error) {
+// chooseWorld returns where to run a scenario. It defaults to the first world that the scenario
+// lists. If the requested world cannot run the scenario, the error gives the line and the reason.
+func chooseWorld(asked string, s scenarios.Scenario) (string, error) {
 	if asked == "" {
-		return offered[0], nil
+		return s.Worlds[0], nil
 	}
-	for _, world := range offered {
+	for _, world := range s.Worlds {
 		if world == asked || world == worlds.Inner(asked) {
 			return asked, nil
 		}
 	}
-	return "", fmt.Errorf("--world %s: the scenario runs only in %s", asked, strings.Join(offered, ", "))
+	err := fmt.Errorf("--world %s: the scenario runs only in %s", asked, strings.Join(s.Worlds, ", "))
+	if reason := s.RunsIn(asked); worlds.Exists(asked) && reason != nil {
+		return "", fmt.Errorf("%w\n%w", err, reason)
+	}
+	return "", err
 }
 
 // reproduce returns the command line that repeats a run.
