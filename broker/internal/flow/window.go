@@ -51,6 +51,8 @@ type Window struct {
 	expiry    int64 // Time at which earned is forgotten.
 	latest    int64 // Duration of the last trip, in ns.
 	previous  int64 // Value of latest when that trip began.
+	longest   int64 // Duration of the longest trip that ended during the last one, which includes itself.
+	longestAt int64 // Time at which that trip ended.
 }
 
 // Trip is the state of a Window when some bytes left.
@@ -67,9 +69,13 @@ func (w *Window) End(now int64, t Trip, bytes int64, rival Rate, l Limits) {
 	w.arrived += bytes
 	w.latest = now - t.Began
 	w.previous = t.latest
+	if w.longestAt < t.Began || w.latest >= w.longest {
+		w.longest = w.latest
+		w.longestAt = now
+	}
 
 	target := withBonus(l, w.Rate.In(now, ratePeriod), rival.In(now, ratePeriod))
-	took := max(w.latest, w.previous) // A short trip may see the arrivals of a long one.
+	took := max(w.longest, w.previous) // A short trip may see the arrivals of a long one.
 	span := 2*took + maxSurge
 	if l.Gentle {
 		span /= 2

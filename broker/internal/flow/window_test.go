@@ -169,16 +169,18 @@ func TestBunchedArrivalsDoNotInflateTheWindow(t *testing.T) {
 }
 
 func TestShortTripGetsNoCreditForTheArrivalsOfALongOne(t *testing.T) {
-	const bytes, took = 1 << 20, second
+	const bytes, took = 1 << 20, 150 * ms
 	limits := testLimits
 	limits.Gain = 100
-	var w Window
-	w.End(took, w.Begin(0), bytes, Rate{}, limits)
-	long, short := w.Begin(took), w.Begin(2*took-ms)
-	w.End(2*took, long, bytes, Rate{}, limits)
-	w.End(2*took, short, 100, Rate{}, limits)
-	if got, most := w.Size(2*took, limits), 2*bytes*limits.Target/took; got > most {
-		t.Errorf("the window has %d bytes, want at most %d", got, most)
+	for _, earlier := range []int64{ms, took} {
+		var w Window
+		w.End(took, w.Begin(took-earlier), 100, Rate{}, limits)
+		long, short := w.Begin(took), w.Begin(2*took-ms)
+		w.End(2*took, long, bytes, Rate{}, limits)
+		w.End(2*took, short, 100, Rate{}, limits)
+		if got, most := w.Size(2*took, limits), 2*bytes*limits.Target/took; got > most {
+			t.Errorf("after an earlier trip of %d ms the window has %d bytes, want at most %d", earlier/ms, got, most)
+		}
 	}
 }
 
