@@ -79,6 +79,9 @@ func (b *broker) checkWork(now int64) {
 		if p == step.PointCheckpointWritten || p == step.PointSnapshotInstalled {
 			s.Sweeps++
 		}
+		if p == step.PointDeadLetterProposed {
+			s.Moved++
+		}
 	}
 	if why := s.Excess(); why != "" {
 		b.reportViolation(now, &invariant.Breach{Name: invariant.BoundedWork, Detail: fmt.Sprintf(

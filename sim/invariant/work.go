@@ -24,6 +24,7 @@ const (
 type Step struct {
 	Work     int64 // counted events, timers and loop iterations
 	Proposed int64 // entries proposed
+	Moved    int64 // dead letters among them, which count against Quota
 
 	// Further copies of one append to one follower, and their size. Without such copies, Raft's window
 	// bounds the bytes that a step sends.
@@ -43,15 +44,16 @@ type Step struct {
 func (s Step) Excess() string {
 	size := s.Input + s.Applied + s.Objects
 	allowed := freeWork + workPerUnit*(size+min(s.Quota, s.Backlog)+s.Sweeps*(s.Objects+s.Backlog))
+	allowedEntries := freeProposed + size + min(s.Moved, s.Quota)
 	switch {
 	case s.Work > allowed:
 		return fmt.Sprintf("did %d units of work in one step, where %d are allowed for %d units of input, %d objects and a quota of %d messages",
 			s.Work, allowed, s.Input+s.Applied, s.Objects, s.Quota)
 	case s.Repeats > freeRepeats:
 		return fmt.Sprintf("sent a follower the same entries %d more times in one step, which took %d bytes", s.Repeats, s.RepeatedBytes)
-	case s.Proposed > freeProposed+size:
+	case s.Proposed > allowedEntries:
 		return fmt.Sprintf("proposed %d entries in one step, where %d are allowed for %d units of input and %d objects",
-			s.Proposed, freeProposed+size, s.Input+s.Applied, s.Objects)
+			s.Proposed, allowedEntries, s.Input+s.Applied, s.Objects)
 	}
 	return ""
 }
