@@ -75,7 +75,8 @@ func (w *Window) End(now int64, t Trip, bytes int64, rival Rate, l Limits) {
 	}
 
 	target := withBonus(l, w.Rate.In(now, ratePeriod), rival.In(now, ratePeriod))
-	took := max(w.longest, w.previous) // A short trip may see the arrivals of a long one.
+	// A short trip may see the arrivals of a long one. A trip of twice the time has only waited for one more sync.
+	took := max(w.latest, w.previous, w.longest/2)
 	span := 2*took + maxSurge
 	if l.Gentle {
 		span /= 2

@@ -178,7 +178,7 @@ func TestShortTripGetsNoCreditForTheArrivalsOfALongOne(t *testing.T) {
 		long, short := w.Begin(took), w.Begin(2*took-ms)
 		w.End(2*took, long, bytes, Rate{}, limits)
 		w.End(2*took, short, 100, Rate{}, limits)
-		if got, most := w.Size(2*took, limits), 2*bytes*limits.Target/took; got > most {
+		if got, most := w.Size(2*took, limits), 3*bytes*limits.Target/took; got > most {
 			t.Errorf("after an earlier trip of %d ms the window has %d bytes, want at most %d", earlier/ms, got, most)
 		}
 	}
