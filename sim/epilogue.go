@@ -38,6 +38,7 @@ type epilogue struct {
 	check   string // the invariant that is being checked
 
 	overloads bool    // the capacities are limited, and overload-stable takes the place of steady-lead
+	loaded    bool    // the load of an overload is being offered
 	flooded   *broker // broker whose disk gets far more than it can store during an overload, or nil
 
 	misconfigure func(*step.Config) // changes the configuration of the next broker that starts; usually nil

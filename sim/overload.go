@@ -45,7 +45,6 @@ type overloadRun struct {
 	leaders []*broker // by group
 	odd     *broker   // the broker that is slow or away; nil if there is none
 
-	loaded      bool  // the load is being offered
 	began       int64 // start of the load
 	ended       int64 // end of the load
 	offeredTime int64 // time in which the load was offered, without the pauses between bursts

@@ -97,7 +97,11 @@ func (l *leader) auditRemovals(at *step.Fact, calm bool) {
 	if m := l.overdueExpiry(at.Clock); l.owedExpiry.isOverdue(m, calm) {
 		l.blame(invariant.RemovalReason, m.offset, "does not expire at the age of %s, although the limits are %+v", span(at.Clock-m.born()), l.partition.Retention)
 	}
-	if m := l.find(func(x *record) bool { return x.phase >= returning }); l.owedExit.isOverdue(m, calm) {
+	mustExit := func(x *record) bool {
+		waitsForShare := x.phase == dying && l.tracker.Overloaded
+		return x.phase >= returning && !waitsForShare
+	}
+	if m := l.find(mustExit); l.owedExit.isOverdue(m, calm) {
 		l.blame(invariant.ProgressRecorded, m.offset, "has been %s for seconds, but no entry removes it", l.records.get(m.offset).phase)
 	}
 }

@@ -32,6 +32,9 @@ type Tracker struct {
 	// Delay is the total time for which faults may have held up entries and heartbeats. A
 	// new leader's clock may lag by that much.
 	Delay int64
+	// Overloaded is set while the clients offer more than the cluster can take. A dying message
+	// then waits for its share.
+	Overloaded bool
 
 	maxKeys int
 	groups  []*group // indexed by group number

@@ -224,3 +224,23 @@ func TestRulesHoldWhenAMessageIsSent(t *testing.T) {
 		{"a switch to order", invariant.InTurn, during(func(c *cluster) { c.setPolicy(9, true) })},
 	})
 }
+
+func TestOverloadExcusesOnlyTheWaitOfADyingMessage(t *testing.T) {
+	die := func(c *cluster, overloaded bool) {
+		c.setPolicy(9, false)
+		c.retry(100*ms, 200*ms)
+		c.requeue(0)
+		c.do(step.FactDying)
+		c.tracker.Overloaded = overloaded
+		c.wait(4000*ms, true)
+	}
+	check(t, []story{
+		{"a dying message under overload", "", func(c *cluster) { die(c, true) }},
+		{"a dying message otherwise", invariant.ProgressRecorded, func(c *cluster) { die(c, false) }},
+		{"a FIN under overload", invariant.ProgressRecorded, func(c *cluster) {
+			c.tracker.Overloaded = true
+			c.do(step.FactFinished)
+			c.wait(4000*ms, true)
+		}},
+	})
+}
