@@ -225,7 +225,8 @@ func (c *Consensus) handOver(s *Replica, peers []replica.Peer, fx *step.Effects)
 	for _, p := range peers {
 		ready = ready || p.Node == want && c.keepsUp(s, p) && p.Match+maxPromotionLag >= s.Applied
 	}
-	if want == c.Config.Node || !ready || c.peers.IsBehind(want) || c.peers.IsCongested(want) { // A transfer over a full link may time out.
+	mayTimeOut := c.peers.IsCongested(want) || c.writer.IsBusy()
+	if want == c.Config.Node || !ready || c.peers.IsBehind(want) || mayTimeOut {
 		s.settled = 0
 		return
 	}

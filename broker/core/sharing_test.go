@@ -154,3 +154,28 @@ func TestRelayedConsumerDoesNotMakeItsNodeFallBehind(t *testing.T) {
 		t.Errorf("the consumer got %d of %d messages, but the link has room for three in seven", delivered, loud.outcomes[""])
 	}
 }
+
+// An election waits for several syncs, so on busy disks it could time out.
+func TestLeadershipReturnsOnlyWhenTheDisksAreNotBusy(t *testing.T) {
+	c := sharedLinks(t, 0)
+	group := c.nodes[1].core.Meta.ByName["t0"].Group
+	preferred := c.leader(group)
+	c.cut = func(from, to uint64) bool { return from == preferred || to == preferred }
+	c.pass(2 * second)
+	load := c.offer("t0", 0, 8<<10, 200<<10)
+	c.cut = nil
+	advanceDisks := slowSyncs(c.rigs, 150*step.Millisecond)
+	work := func() {
+		load.advance()
+		advanceDisks()
+	}
+	c.run(8*second, work)
+	if c.leader(group) == preferred {
+		t.Error("the leadership has returned while the disks were busy")
+	}
+	load.rate = 0
+	c.run(8*second, work)
+	if c.leader(group) != preferred {
+		t.Error("the leadership has not returned to slow but idle disks")
+	}
+}

@@ -51,6 +51,15 @@ func (w *Writer) SyncedBytes(lasted int64) int64 {
 	return w.throughput.synced
 }
 
+// busyTicks is the time from which a large sync shows that the disk is busy. An election waits for up to four
+// syncs in a row, and they must fit into its timeout of 16 ticks.
+const busyTicks = 4
+
+// IsBusy reports whether a large sync has occupied the disk for so long that an election might time out.
+func (w *Writer) IsBusy() bool {
+	return w.throughput.syncing >= largeSync && w.Waits() >= busyTicks*w.Config.Tick
+}
+
 // hangTicks is how long the disk may be late before it counts as hung. A leader then transfers its groups, so
 // it is no longer than the followers would wait for a silent leader.
 const hangTicks = 24
