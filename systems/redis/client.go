@@ -216,7 +216,10 @@ func (s server) claim(c *adapter.Consumer, most int, lease time.Duration) error 
 		if err != nil {
 			return err
 		}
-		if len(state) == 1 {
+		// A slow server can answer after the lease has expired again. If another consumer has
+		// claimed the entry since, the count belongs to that consumer's delivery.
+		stillOwned := len(state) == 1 && state[0].Consumer == c.Name
+		if stillOwned {
 			s.deliver(c, one, state[0].Deliveries, asked)
 		}
 	}

@@ -86,6 +86,40 @@ func TestAPublishIsRefusedOnlyIfNothingWasStored(t *testing.T) {
 	}
 }
 
+func TestAClaimLeavesOutAnEntryThatAnotherConsumerHasSinceClaimed(t *testing.T) {
+	const (
+		first  = "*2\r\n$3\r\n1-0\r\n*0\r\n"
+		second = "*2\r\n$3\r\n2-0\r\n*0\r\n"
+	)
+	s := serverAt(t, serve(t, map[string]string{
+		"CLIENT":                           okReply,
+		"XAUTOCLAIM":                       "*2\r\n$3\r\n0-0\r\n*2\r\n" + first + second,
+		"XPENDING orders shared 1-0 1-0 1": "*1\r\n*4\r\n$3\r\n1-0\r\n$4\r\nmine\r\n:0\r\n:2\r\n",
+		"XPENDING orders shared 2-0 2-0 1": "*1\r\n*4\r\n$3\r\n2-0\r\n$5\r\nother\r\n:0\r\n:3\r\n",
+	}))
+	attempts := map[string]int{}
+	record := func(e workload.Event) {
+		if e.Kind == workload.EvDelivery {
+			attempts[e.Delivery.Position] = e.Delivery.Attempts
+		}
+	}
+	claimed := make(chan error)
+	claimOnce := func(ctx context.Context, c *adapter.Consumer, _ workload.Broker) error {
+		claimed <- s.claim(c, 2, time.Second)
+		<-ctx.Done()
+		return nil
+	}
+	config := workload.ClientConfig{Name: "mine", Topic: "orders", Channel: "shared", Brokers: []workload.Broker{{}}}
+	defer adapter.NewConsumer(config, record, claimOnce).Stop()
+
+	if err := <-claimed; err != nil {
+		t.Fatal(err)
+	}
+	if want := map[string]int{"1-0": 2}; !maps.Equal(attempts, want) {
+		t.Errorf("the deliveries and their attempts are %v, want %v", attempts, want)
+	}
+}
+
 func TestAPublishWithoutAServerIsRefused(t *testing.T) {
 	if got := publishTo(t.Context(), serverAt(t, testport.Address(t)), 1); got != "refused" {
 		t.Errorf("the outcome is %s", got)

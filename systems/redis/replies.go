@@ -37,6 +37,7 @@ type pendingSummary struct {
 // pendingEntry is a row of the long form of XPENDING.
 type pendingEntry struct {
 	ID         string
+	Consumer   string
 	Deliveries int
 }
 
@@ -149,7 +150,7 @@ func consumersOf(reply any, err error) ([]string, error) {
 
 // pendingEntriesOf decodes the reply to XPENDING with a range.
 func pendingEntriesOf(reply any, err error) ([]pendingEntry, error) {
-	return rowsOf(reply, err, func(row any, p *pendingEntry) error { return unpack(row, &p.ID, nil, nil, &p.Deliveries) })
+	return rowsOf(reply, err, func(row any, p *pendingEntry) error { return unpack(row, &p.ID, &p.Consumer, nil, &p.Deliveries) })
 }
 
 // pendingSummaryOf decodes the reply to XPENDING without a range.

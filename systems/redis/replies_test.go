@@ -55,7 +55,7 @@ var replyCases = []struct {
 	{"a group with a lag", printed(groupsOf), `[["name", "g", "new", [1], "entries-read", 4, "lag", 5]]`, "[{g 0 0  4 5}]"},
 	{"a group with an unknown lag", printed(groupsOf), `[["name", "g", "entries-read", null, "lag", null]]`, "[{g 0 0  0 -1}]"},
 	{"consumers", printed(consumersOf), `[["name", "a", "idle", 1], ["name", "b", "inactive", -1]]`, "[a b]"},
-	{"pending entries", printed(pendingEntriesOf), `[["1-0", "a", 900, 3]]`, "[{1-0 3}]"},
+	{"pending entries", printed(pendingEntriesOf), `[["1-0", "a", 900, 3]]`, "[{1-0 a 3}]"},
 	{"a summary", printed(pendingSummaryOf), `[2, "1-0", "2-0", [["a", "2"]]]`, "{2 1-0 2-0 map[a:2]}"},
 	{"an empty summary", printed(pendingSummaryOf), `[0, null, null, null]`, "{0   map[]}"},
 	{"INFO", printed(infoOf), `"# Server\r\nexecutable:/a:b\r\n"`, "map[executable:/a:b]"},
