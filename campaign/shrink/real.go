@@ -282,6 +282,8 @@ func (s *realSearch) result() Result {
 	case c.file != nil || s.writeFile == nil:
 	case s.fileErr != nil:
 		r.noFile = s.fileErr.Error()
+	case !r.Complete:
+		r.noFile = "the search stopped early; continue it to look for one"
 	default:
 		r.noFile = "no scenario that resembles this plan has failed"
 	}

@@ -331,6 +331,26 @@ func TestTheSearchEndsWithinItsLimit(t *testing.T) {
 	}
 }
 
+func TestAResultWithoutAScenarioFileSaysWhy(t *testing.T) {
+	plan := planOf(t, sixEpisodes)
+	notAsAFile := func(p scenarios.Plan, nth int) Fingerprint {
+		if p.Scenario != plan.Scenario {
+			return Fingerprint{}
+		}
+		return needs(faults.PowerLoss)(p, nth)
+	}
+	for limit, want := range map[time.Duration]string{
+		9*oneRun + time.Second: "the search stopped early; continue it to look for one",
+		24 * time.Hour:         "no scenario that resembles this plan has failed",
+	} {
+		target := &slowTarget{fails: notAsAFile}
+		r := target.mustShrink(t, plan, func(o *Options) { o.Within = limit })
+		if r.noFile != want {
+			t.Errorf("within %v, the reason is %q, want %q", limit, r.noFile, want)
+		}
+	}
+}
+
 func TestALimitBeforeTheFirstFailureIsAnError(t *testing.T) {
 	target := &slowTarget{fails: needs(faults.PowerLoss)}
 	_, _, err := target.shrink(t, planOf(t, sixEpisodes), func(o *Options) { o.Within = oneRun / 2 })
