@@ -72,7 +72,7 @@ func targetKeys() []form.Key {
 	}
 	slices.Sort(sizes)
 	all := []form.Key{
-		{Path: "target", Shape: form.Map, Choices: []string{target.None}, About: "The system under test. With none, Pestle starts no broker, and the queue is a store or another peer of the application; that requires application.send."},
+		{Path: "target", Shape: form.Map, Choices: []string{target.None}, About: "The system under test. If the value is none, Pestle starts no broker, and the queue is a store or another peer of the application; that requires application.send."},
 		{Path: "target.kind", Shape: form.Choice, Choices: kinds, Default: kinds[0], About: "The kind of system to test (" + strings.Join(abouts, "; ") + ")."},
 		{Path: "target.file", Shape: form.Text, Hi: maxPath, About: "The path of a system file, which describes a system that Pestle has no adapter for. A relative path starts at the scenario's directory. It replaces target.kind, declares its own target.settings, and requires --world process."},
 		{Path: "target.version", Shape: form.Text, Hi: maxVersion, About: "The release to test, such as 4.0.0, for the systems that pestle systems install can download. The default is the newest installed release."},
