@@ -61,7 +61,7 @@ func (c *Checker) vanished(e *history.Event) error {
 }
 
 // addVanished adds the violations for missing topics and channels. They go before the lost
-// messages, which they explain, because a verdict keeps only the first violations.
+// messages, which they explain, because a verdict keeps only some of the later violations.
 func (p *noDataLoss) addVanished(found *findings) {
 	harmless := found.total == 0 && p.dataDestroyed()
 	var list []Violation

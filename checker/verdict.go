@@ -89,7 +89,7 @@ type Property struct {
 	Obligations *Obligations     `json:"obligations,omitempty"` // nil in older files, and if the property does not apply
 	Bounds      Bounds           `json:"bounds,omitempty"`      // the limits that were in force
 	Total       int64            `json:"violations_total"`      // number of violations
-	Violations  []Violation      `json:"violations"`            // the first violations
+	Violations  []Violation      `json:"violations"`            // the first violations, and a sample of the later ones
 
 	// Unlisted holds the violations for which Violations has no room, up to 50,000. They are not stored.
 	Unlisted []Violation `json:"-"`
@@ -121,59 +121,6 @@ type Verdict struct {
 	OnlyGaps bool `json:"only_gaps,omitempty"` // whether the run would pass but for the cells that have a gap
 }
 
-// findings are the violations and the excused obligations of one property so far.
-type findings struct {
-	list     []Violation
-	unlisted []Violation // Those for which list has no room.
-	total    int64
-	doubt    string // Description of the first missed deadline whose extension was not observed to its end.
-
-	excused, extended tally
-	excusedLater      int64 // Number of the excused obligations whose excuse was recorded after the anomaly.
-	longestExtension  int64
-}
-
-func (f *findings) add(v Violation) {
-	f.total++
-	f.keep(v)
-}
-
-// keep lists a violation if there is room. The first violation of a cause always gets room, at
-// the expense of a repeated cause: otherwise a known finding could hide a new one.
-func (f *findings) keep(v Violation) {
-	firstOf := func(like Violation) int {
-		return slices.IndexFunc(f.list, func(o Violation) bool { return o.Code == like.Code && o.FaultClass == like.FaultClass })
-	}
-	if len(f.list) == MaxViolations && firstOf(v) < 0 {
-		for i, old := range slices.Backward(f.list) {
-			if firstOf(old) < i {
-				f.keepUnlisted(old)
-				f.list = slices.Delete(f.list, i, i+1)
-				break
-			}
-		}
-	}
-	if len(f.list) < MaxViolations {
-		f.list = append(f.list, v)
-	} else {
-		f.keepUnlisted(v)
-	}
-}
-
-func (f *findings) keepUnlisted(v Violation) {
-	if len(f.unlisted) < maxUnlisted {
-		f.unlisted = append(f.unlisted, v)
-	}
-}
-
-// clone returns a copy that a verdict can extend without changing f.
-func (f *findings) clone() findings {
-	found := *f
-	found.list = slices.Clone(f.list)
-	found.unlisted = slices.Clip(f.unlisted)
-	return found
-}
-
 // rawResult is the raw result of one property, before the configuration decides whether it
 // is required.
 type rawResult struct {
@@ -199,9 +146,8 @@ func newProperty(entry declaration, cfg *Config, j rawResult) Property {
 		Obligations: j.obligations(),
 		Bounds:      j.boundsInForce(),
 		Total:       j.findings.total,
-		Violations:  j.findings.list,
-		Unlisted:    j.findings.unlisted,
 	}
+	p.Violations, p.Unlisted = j.findings.sample()
 	p.Exposure = legacyExposure(p.countsIn(entry.counters))
 	if len(cfg.Required) == 0 {
 		p.Required = slices.Contains(Core(), entry.Slug)

@@ -152,3 +152,24 @@ func TestAFrequentCauseDoesNotHideAnother(t *testing.T) {
 		t.Errorf("kept %v", f.list)
 	}
 }
+
+func TestAVerdictListsViolationsFromTheWholeRun(t *testing.T) {
+	const total, stride = 1025, 40
+	var f findings
+	for i := range int64(total) {
+		f.add(Violation{T: i, Code: "lost"})
+	}
+	listed, unlisted := f.sample()
+	if len(listed) != MaxViolations || len(unlisted) != total-MaxViolations {
+		t.Fatalf("%d violations are listed, and %d are not", len(listed), len(unlisted))
+	}
+	for i, v := range listed {
+		want := i
+		if i >= firstViolations {
+			want = firstViolations - 1 + (i-firstViolations+1)*stride
+		}
+		if v.T != int64(want) {
+			t.Errorf("entry %d is violation %d, want %d", i, v.T, want)
+		}
+	}
+}
