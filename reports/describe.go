@@ -94,6 +94,8 @@ func headline(run Run, v checker.Verdict) string {
 		sentence = "No property was violated"
 	case 1:
 		sentence = "The required property holds"
+	case 2:
+		sentence = "Both required properties hold"
 	}
 	if warning := cmp.Or(run.Application.gap(), run.Faults.warning()); warning != "" {
 		sentence += ", but " + warning

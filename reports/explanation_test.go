@@ -115,6 +115,15 @@ func TestALaterEpisodeWithTheSameHarmIsNamedAndItsHazardFails(t *testing.T) {
 	}
 }
 
+func TestALossySettingOfAnImageGetsOneHint(t *testing.T) {
+	_, run, verdict := losesInEpisodes(true)
+	run.Remedies = []string{"Start broker-1 with another flag."}
+	run.Diagnosis.Remedies = []string{"Use another setting."}
+	if text := summaryWords(t, run, verdict); strings.Contains(text, "another flag") {
+		t.Errorf("the summary repeats the hint:\n%s", text)
+	}
+}
+
 func TestALossOfDirectoriesIsOnlySuspected(t *testing.T) {
 	c, run, verdict := losesInEpisodes(true)
 	for i, e := range c.events {

@@ -182,15 +182,16 @@ func endedWords(c result.Campaign) string {
 
 // seedRange describes the campaign's range of seeds.
 func seedRange(c result.Campaign) string {
+	seeds := result.Range{From: c.From, Seeds: c.Seeds}.String()
 	switch {
 	case c.Seeds == 0:
 		return "no seeds"
 	case c.HasSweep():
 		return "a fault at each file operation"
 	case len(c.Scenarios) > 1:
-		return fmt.Sprintf("seeds %d to %d of each scenario", c.From, c.From+c.Seeds-1)
+		return seeds + " of each scenario"
 	}
-	return fmt.Sprintf("seeds %d to %d", c.From, c.From+c.Seeds-1)
+	return seeds
 }
 
 // tiles returns the headline counters. It omits those that are zero, except for the number
