@@ -259,6 +259,7 @@ func (p *Peers) readReceipt(l *link, id uint64, peerTime int64) {
 	p.noteDistance(l, l.marks[last])
 	for _, m := range l.marks[:last+1] {
 		l.underWay -= m.bytes
+		p.traffic.add(p.Ticks, m.bytes)
 		l.window.End(p.Now.Mono, m.trip, m.bytes, p.busiest, p.limitsOf(l))
 	}
 	p.busiest.Raise(p.Now.Mono, l.window.Rate)
@@ -270,6 +271,7 @@ func (p *Peers) readReceipt(l *link, id uint64, peerTime int64) {
 func (p *Peers) noteFrame(l *link, f Frame) {
 	l.received.Add(p.Now.Mono, int64(len(f.Items)))
 	p.busiest.Raise(p.Now.Mono, l.received)
+	p.traffic.add(p.Ticks, int64(len(f.Items)))
 	if len(f.Items) >= minPiece {
 		l.busyAt = p.Ticks
 	}

@@ -40,7 +40,8 @@ type Peers struct {
 	behind map[uint64]bool // The same for each other node, according to its last frame.
 
 	links     []*link
-	busiest   flow.Rate     // Highest rate of any link, in either direction.
+	busiest   flow.Rate // Highest rate of any link, in either direction.
+	traffic   traffic
 	lastID    uint64        // See nextID.
 	sendLater step.Deadline // Fires when the data that a step's budget has left may be sent.
 

@@ -40,7 +40,8 @@ func (c *peerClock) note(sent, peerTime, now int64) {
 	doubt := c.doubt + (now-c.measuredAt)/driftShare
 	turned := peerTime - c.offset
 	isWrong := turned < sent-doubt || turned > now+doubt
-	if isWrong || took/2 <= doubt {
+	isUnknown := c.measuredAt == 0 // An offset of 0 can look right for nodes that have started together.
+	if isUnknown || isWrong || took/2 <= doubt {
 		turned = sent + took/2
 		*c = peerClock{offset: peerTime - turned, doubt: took / 2, measuredAt: now}
 	}
@@ -70,10 +71,35 @@ func (p *Peers) noteDistance(l *link, m mark) {
 	if took < l.distance {
 		l.distance = took
 	}
-	if !m.alone || p.busiest.In(p.Now.Mono, took) > linkSpare {
-		return
+	mayHaveQueue := p.busiest.In(p.Now.Mono, took) > linkSpare && p.Ticks < p.traffic.loudUntil
+	if m.alone && !mayHaveQueue {
+		l.distance = took
 	}
-	l.distance = took
+}
+
+// A Rate takes seconds to forget a burst. The links therefore also count as idle after quietTicks
+// without a tick in which more than quietBytes have arrived.
+const (
+	quietBytes = 2 << 10
+	quietTicks = 24
+)
+
+// traffic follows the bytes that arrive at either end of all links.
+type traffic struct {
+	tick      uint64
+	bytes     int64  // Bytes that have arrived during tick.
+	loudUntil uint64 // Tick from which the links count as idle.
+}
+
+func (t *traffic) add(tick uint64, bytes int64) {
+	if tick != t.tick {
+		t.tick = tick
+		t.bytes = 0
+	}
+	t.bytes += bytes
+	if t.bytes > quietBytes {
+		t.loudUntil = tick + quietTicks
+	}
 }
 
 // Distance returns the round trip without a queue to the most distant active peer, in ns.

@@ -97,3 +97,13 @@ func TestOnlyTheWayBackLengthensALinksTarget(t *testing.T) {
 		t.Errorf("a very slow way back lengthens the target to %d ns", got)
 	}
 }
+
+// The peer has started 100 ms later, so its clock suggests that the Mark has taken no time.
+func TestFirstRoundTripIsDividedEvenly(t *testing.T) {
+	const sent, oneWay = 5000 * step.Millisecond, 100 * step.Millisecond
+	var c peerClock
+	c.note(sent, sent, sent+2*oneWay)
+	if c.wayBack != oneWay {
+		t.Errorf("the way back takes %d ns, want %d", c.wayBack, oneWay)
+	}
+}
