@@ -85,6 +85,14 @@ func TestOverload(t *testing.T) {
 	}
 }
 
+// In these seeds, dead letters fill the disks, and a quiet group's commit waits for two large syncs.
+func TestLargeSyncsDoNotMakeAGroupReadOnly(t *testing.T) {
+	testsize.Slow(t)
+	for _, seed := range []uint64{2081, 2353} {
+		requireRulesKept(t, overloaded(t, seed))
+	}
+}
+
 // A load below the capacity breaks no rule, whatever its shape, and a repeated run is identical.
 func TestLoadBelowTheCapacity(t *testing.T) {
 	for seed := uint64(1); seed <= testsize.Pick[uint64](2, 20); seed++ {

@@ -107,3 +107,19 @@ func TestFirstRoundTripIsDividedEvenly(t *testing.T) {
 		t.Errorf("the way back takes %d ns, want %d", c.wayBack, oneWay)
 	}
 }
+
+func TestDistanceIsMeasuredSoonAfterABurst(t *testing.T) {
+	const roundTrip = 200 * step.Millisecond
+	for ticks, want := range map[uint64]int64{quietTicks / 2: 0, quietTicks: roundTrip} {
+		p := newLinkEnd(1, 1).Peers
+		l := p.linkTo(2)
+		p.noteFrame(l, Frame{Items: make([]byte, 4<<20)})
+		p.Ticks += ticks
+		p.Now.Mono += int64(ticks) * p.Config.Tick
+		l.clock.wayBack = roundTrip / 2
+		p.noteDistance(l, mark{alone: true, sent: p.Now.Mono - roundTrip})
+		if l.distance != want {
+			t.Errorf("%d ticks after the burst the distance is %d ns, want %d", ticks, l.distance, want)
+		}
+	}
+}

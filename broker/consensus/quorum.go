@@ -79,11 +79,12 @@ func (c *Consensus) quorumSigns(s *Replica) []quorum.Sign {
 func (s *Replica) stalled(st replica.Status) bool { return st.Last > st.Commit }
 
 // isReplicating reports whether a leader's next entries are on their way to a majority. A large entry can take
-// longer than patienceTicks on a slow link.
+// longer than patienceTicks on a slow link, and so can two large syncs on busy disks.
 func (c *Consensus) isReplicating(s *Replica, st replica.Status) bool {
 	reached := 1
 	for _, p := range s.Group.Peers() {
-		if !p.Learner && (p.Match > st.Commit || c.peers.IsMoving(p.Node, s.appendStream())) {
+		mayBeSyncing := c.writer.IsBusy() && c.peers.Active(p.Node) // It stores what this node stores.
+		if !p.Learner && (p.Match > st.Commit || c.peers.IsMoving(p.Node, s.appendStream()) || mayBeSyncing) {
 			reached++
 		}
 	}

@@ -115,21 +115,6 @@ func TestDistantNodesUseTheirLinks(t *testing.T) {
 	}
 }
 
-// The follower sends nothing before its load begins, so it has to measure its distance then.
-func TestDistantFollowerOpensItsWindowSoonAfterABurst(t *testing.T) {
-	const rate, size = 4 << 20, 64 << 10
-	c := sharedLinks(t, 100<<20)
-	c.delay = 100 * step.Millisecond
-	c.runLoads(3*second, c.offer("t0", 0, size, rate))
-	c.runLoads(1500 * step.Millisecond)
-	load := c.offer("t0", 1, size, rate)
-	c.runLoads(6*second, load)
-	wantOnlyAcks(t, load)
-	if load.slowest > 2200*step.Millisecond {
-		t.Errorf("a publish took %d ms", load.slowest/step.Millisecond)
-	}
-}
-
 func TestDistantLinkStaysOpenForAnOccasionalLargeMessage(t *testing.T) {
 	c := sharedLinks(t, 16<<20)
 	c.delay = 50 * step.Millisecond
