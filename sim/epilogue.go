@@ -39,6 +39,7 @@ type epilogue struct {
 
 	overloads bool    // the capacities are limited, and overload-stable takes the place of steady-lead
 	loaded    bool    // the load of an overload is being offered
+	resetEnds int64   // time until which the reset after that load counts as a fault
 	flooded   *broker // broker whose disk gets far more than it can store during an overload, or nil
 
 	misconfigure func(*step.Config) // changes the configuration of the next broker that starts; usually nil

@@ -170,6 +170,7 @@ func (r *overloadRun) offerLoad() {
 	r.trickle()
 	if r.Beside == scenarios.BesideReset {
 		r.stability.Reset(r.now())
+		r.resetEnds = r.now() + overload.Soon
 		for _, b := range r.members {
 			r.peerStreams.Reset(r.now(), b.host)
 		}

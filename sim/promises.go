@@ -71,7 +71,8 @@ func (w *witness) readClocks(now int64) {
 		p.wallSeen, p.slowest, p.fastest = true, wall, wall
 	}
 	p.slowest, p.fastest = min(p.slowest, wall), max(p.fastest, wall)
-	disturbed := len(w.active) > 0 || // a broker alone accounts for its downtime exactly
+	isReset := w.epilogue != nil && now < w.epilogue.resetEnds
+	disturbed := len(w.active) > 0 || isReset || // a broker alone accounts for its downtime exactly
 		len(w.brokers) > 1 && slices.ContainsFunc(w.brokers, func(b *broker) bool { return !b.ready && b.inCluster() })
 	if disturbed || p.wasDisturbed {
 		p.tracker.Delay += now - p.updatedAt
