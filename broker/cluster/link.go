@@ -142,6 +142,9 @@ func (p *Peers) NoteLate(to uint64, waited int64) {
 	l.lateBy = waited
 }
 
+// SendsReceipts reports whether a node answers a Mark, so that the delay of its link is known.
+func (p *Peers) SendsReceipts(node uint64) bool { return p.linkTo(node).paced }
+
 // DelayTicks returns the time for which the link to a node may delay an item and its response.
 func (p *Peers) DelayTicks(to uint64) int {
 	l := p.linkTo(to)

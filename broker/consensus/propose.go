@@ -218,8 +218,8 @@ func (c *Consensus) submitOne(s *Replica, p *proposal.Proposal, fx *step.Effects
 }
 
 // resendForwards resends the forwarded proposals that the leader has not acknowledged, after
-// resendTicks without progress. It waits longer while the link or the commits are slow, because the
-// proposals are then probably still under way.
+// resendTicks without progress. It waits longer while the link is slow, because the proposals are then
+// probably still under way. The time of a commit stands in for that of a link without receipts.
 func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 	o := &s.Proposed
 	o.Sent++
@@ -233,6 +233,9 @@ func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 		o.Sent = 0
 	}
 	commitTicks := int(min(s.admission.window.Latency()/c.Config.Tick, maxResendDelay))
+	if c.peers.SendsReceipts(s.Lead) { // Each loss lengthens the commits, and so would delay the next copy.
+		commitTicks = 0
+	}
 	patience := resendTicks + max(commitTicks, c.peers.DelayTicks(s.Lead))
 	if o.Sent < patience {
 		return
