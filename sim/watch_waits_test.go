@@ -8,6 +8,7 @@ import (
 	"pestle/broker/step"
 	"pestle/faults"
 	"pestle/sim/disk"
+	"pestle/sim/internal/overload"
 	"pestle/sim/invariant"
 	"pestle/sim/network"
 )
@@ -44,6 +45,22 @@ func TestWaitIsExcusedOnlyByAFaultThatExplainsIt(t *testing.T) {
 			w.runFor(2600 * millisecond)
 			wantViolation(t, w, x.want, "a sync")
 		})
+	}
+}
+
+// The promise checks excuse a late entry only while the tracker's allowance grows.
+func TestResetAfterAnOverloadExcusesOnlyItsOwnTime(t *testing.T) {
+	w := booted(t, small(t))
+	w.runFor(second)
+	witness := w.promises.witnesses[w.brokers[0].number]
+	began, before := w.now(), w.promises.tracker.Delay
+	w.epilogue = &epilogue{resetEnds: began + overload.Soon}
+	for now := began; now < began+10*second; now += auditEvery {
+		witness.readClocks(now)
+	}
+	excused := w.promises.tracker.Delay - before
+	if excused < overload.Soon || excused > overload.Soon+auditEvery {
+		t.Errorf("the reset excuses %d ms, want %d ms", excused/millisecond, overload.Soon/millisecond)
 	}
 }
 

@@ -76,6 +76,41 @@ func TestLostMajorityMakesAGroupReadOnlyDuringALargeEntry(t *testing.T) {
 	}
 }
 
+// A busy disk excuses a late commit, but must not hide that the majority is gone.
+func TestLostMajorityMakesAGroupReadOnlyWhileTheLeadersDiskIsBusy(t *testing.T) {
+	const syncTime = 400 * step.Millisecond
+	for name, lose := range map[string]func(c *rigs, id uint64){
+		"the followers die":         (*rigs).kill,
+		"the followers' disks hang": func(c *rigs, id uint64) { c.nodes[id].hung = true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := overloadCluster(t, 0)
+			leaderID := c.topicLeader()
+			leader := c.nodes[leaderID]
+			for _, id := range c.runningIDs() {
+				if id != leaderID {
+					lose(c.rigs, id)
+				}
+			}
+			load := newOfferedLoad(leader, 32<<10, 1<<20)
+			wasBusy := false
+			for range 4 * second / syncTime {
+				leader.hung = true
+				c.run(syncTime, load.advance)
+				wasBusy = wasBusy || leader.core.writer.IsBusy()
+				leader.hung = false
+				c.settle()
+			}
+			if !wasBusy {
+				t.Fatal("the leader's disk was never busy")
+			}
+			if _, refused := leader.core.consensus.Refusal(leader.core.Meta.ByName["t"].Group); !refused {
+				t.Error("the group accepts publishes without a majority")
+			}
+		})
+	}
+}
+
 func TestLargeEntriesSurviveDuplicatedAndLostPieces(t *testing.T) {
 	c := newCluster(t, 3, step.Config{FileSize: 4 << 20})
 	c.createChannel("t", "ch")
