@@ -151,7 +151,11 @@ func (r *launcher) createProject(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.Progress("creating a private copy of the project, " + site.Name)
+	if r.Plan.Target.Image == "" {
+		r.Progress("creating a private copy of the project, " + site.Name)
+	} else {
+		r.Progress("creating the containers of " + site.Name)
+	}
 	model := r.copy.Rewrite(site)
 	r.networks, r.task.Units = model.Networks, model.Units
 	r.task.Prepare = model.Prepare

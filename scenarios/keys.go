@@ -320,7 +320,7 @@ func shapeOf(p faults.Param) form.Shape {
 
 func requirementKeys() []form.Key {
 	return []form.Key{
-		{Path: "properties", Shape: form.Choices, Lo: 1, Choices: propertySlugs(), About: "The properties that are required for a run to pass. The default is the first seven allowed values. It omits message-ordering if every channel has several consumers, and consumer-progress if every message is deferred. With an application, the properties that follow from its promises are always required, and by default only those."},
+		{Path: "properties", Shape: form.Choices, Lo: 1, Choices: propertySlugs(), About: "The properties that are required for a run to pass. The default is the seven from no-data-corruption to delivery-guarantee. It omits message-ordering if every channel has several consumers, and consumer-progress if every message is deferred. With an application, the properties that follow from its promises are always required, and by default only those."},
 		{Path: "claims", Shape: form.Choices, Choices: claimNames(), About: "Situations that the run is meant to exercise. If one of them never occurs, the run is inconclusive. By default there are none."},
 	}
 }
