@@ -275,7 +275,7 @@ func TestTimetableOfACluster(t *testing.T) {
 	got := p.Timetable()
 	for _, want := range []string{
 		"target    pestle fsync, 3 brokers, journal files of 65536 bytes, cache of 1 byte, in-memory log of 4096 bytes\n",
-		"  1  partition  broker-1                      1s  minority of the brokers, side broker-1\n",
+		"  1  partition  broker-1                      1s  minority among the brokers, side broker-1\n",
 		"  2  kill       follower-2                 100ms  after any broker passed ack 1 time\n",
 	} {
 		if !strings.Contains(got, want) {

@@ -15,7 +15,12 @@ import (
 
 // Timetable formats the plan as readable text: the processes, then the faults in order.
 // Fault times are relative to the start of chaos.
-func (p Plan) Timetable() string {
+func (p Plan) Timetable() string { return p.timetable(true) }
+
+// Outline is Timetable without the faults of the episodes. It has one line for each episode.
+func (p Plan) Outline() string { return p.timetable(false) }
+
+func (p Plan) timetable(withSteps bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s, seed %d, plan %s\n\n", p.Title(), p.Seed, p.ShortHash())
 	p.writeParts(&b)
@@ -40,8 +45,15 @@ func (p Plan) Timetable() string {
 			quiet = quiet[1:]
 		}
 		if f.Episode != 0 && f.Episode != episode {
+			start := "then"
+			if episode == 0 {
+				start = seconds(f.Anchor.At)
+			}
 			episode = f.Episode
-			fmt.Fprintf(&b, "%10s  episode %d: %s\n", seconds(f.Anchor.At), episode, p.Episodes[episode-1].Describe())
+			fmt.Fprintf(&b, "%10s  episode %d: %s\n", start, episode, p.Episodes[episode-1].Describe())
+		}
+		if f.Episode != 0 && !withSteps {
+			continue
 		}
 		if f.Anchor.After != nil && f.Anchor.After.Fault == 0 && f.Episode == 0 {
 			for _, q := range quiet {
@@ -55,8 +67,14 @@ func (p Plan) Timetable() string {
 	for _, q := range quiet {
 		writeQuiet(&b, q)
 	}
-	fmt.Fprintf(&b, "%10s  chaos ends\n\nsha-256 %s\n", seconds(p.Phases.Chaos), p.Hash())
-	return b.String()
+	fmt.Fprintf(&b, "%10s  chaos ends\n", seconds(p.Phases.Chaos))
+	if len(p.Episodes) > 0 {
+		b.WriteString("\nEach episode waits until the one before has ended. The times leave out how long they take.\n")
+	}
+	if len(p.Episodes) > 0 && !withSteps {
+		b.WriteString("Add --verbose to see the faults of each episode.\n")
+	}
+	return b.String() + "\nsha-256 " + p.Hash() + "\n"
 }
 
 func (p Plan) writeParts(b *strings.Builder) {
@@ -230,7 +248,7 @@ func details(f faults.Fault) string {
 	if f.Shape != "" {
 		shape := string(f.Shape)
 		if f.Among != "" {
-			shape += " of the " + string(f.Among) + "s"
+			shape += " among the " + string(f.Among) + "s"
 		}
 		parts = append(parts, shape)
 	}

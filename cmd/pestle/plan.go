@@ -11,10 +11,11 @@ import (
 
 func planCommand() *cobra.Command {
 	var (
-		seed   uint64
-		set    []string
-		asJSON bool
-		world  string
+		seed    uint64
+		set     []string
+		asJSON  bool
+		verbose bool
+		world   string
 	)
 	cmd := &cobra.Command{
 		Use:   "plan SCENARIO --seed N",
@@ -61,7 +62,11 @@ run's plan.json, and the summary is written to standard error.`,
 					return harness(err)
 				}
 			}
-			if _, err := fmt.Fprint(summary, plan.Timetable()); err != nil {
+			text := plan.Outline()
+			if verbose {
+				text = plan.Timetable()
+			}
+			if _, err := fmt.Fprint(summary, text); err != nil {
 				return harness(err)
 			}
 			for _, note := range notes {
@@ -80,5 +85,6 @@ run's plan.json, and the summary is written to standard error.`,
 	flags.StringVar(&world, "world", "", "where the plan will run: sim, process, docker or vm (default: the first one that the scenario lists)")
 	flags.StringArrayVar(&set, "set", nil, "override a key of the scenario, as path=value; may be repeated")
 	flags.BoolVar(&asJSON, "json", false, "print the full plan as JSON on standard output")
+	flags.BoolVarP(&verbose, "verbose", "v", false, "also list the faults of each episode, and what they wait for")
 	return cmd
 }

@@ -64,6 +64,21 @@ func TestPlanPrintsTheTimetable(t *testing.T) {
 	}
 }
 
+func TestPlanListsTheFaultsOfEpisodesOnlyIfAsked(t *testing.T) {
+	const headline, step = "episode 1: ", "until struck"
+	brief, _, _ := plan(t, "hazards")
+	verbose, _, _ := plan(t, "hazards", "--verbose")
+	if !strings.Contains(brief, headline) {
+		t.Errorf("the default output names no episode:\n%s", brief)
+	}
+	if strings.Contains(brief, step) {
+		t.Errorf("the default output has the faults of the episodes:\n%s", brief)
+	}
+	if !strings.Contains(verbose, step) {
+		t.Errorf("--verbose lacks the faults of the episodes:\n%s", verbose)
+	}
+}
+
 // TestPlanAsJSON checks that standard output contains only the plan file, and that the hash
 // printed on standard error is its SHA-256.
 func TestPlanAsJSON(t *testing.T) {
