@@ -44,7 +44,7 @@ func (r Reason) Sentence() string {
 	case ReasonNoTimeLeft:
 		return "it did not fit into the rest of the chaos phase"
 	case ReasonNotDue:
-		return "the chaos phase ended before it was due"
+		return "the run or its chaos phase ended before it was due"
 	case ReasonNoEffect:
 		return "it was injected but affected nothing"
 	case ReasonContradicted:

@@ -76,19 +76,21 @@ func canDelay(t Target, client string) bool {
 	return !noDeferral || !noRequeueDelay
 }
 
+// withoutEpisode is the limit of a hazard that only an episode would be sure to test.
+const withoutEpisode = "The plan's faults test it only by chance, if at all."
+
 // limitByEpisodes limits the hazards that release 0.8.0 did not have, unless the plan has an episode
 // for them. A gate that was green for a scenario then stays green.
 func (p Plan) limitByEpisodes(limit limiter) {
-	const why = "The plan has no episode for it."
 	stopsOverBacklog := func(e Episode) bool {
 		return e.Blow == faults.Stop && (e.Queue == faults.Waiting || e.Queue == faults.Held)
 	}
 	crashesOverDelay := func(e Episode) bool { return e.Queue == faults.Delayed && checker.IsCrash(string(e.Blow)) }
 	if !slices.ContainsFunc(p.Episodes, stopsOverBacklog) {
-		limit(why, checker.HazardGracefulStop)
+		limit(withoutEpisode, checker.HazardGracefulStop)
 	}
 	if !slices.ContainsFunc(p.Episodes, crashesOverDelay) {
-		limit(why, checker.HazardDelayedMessages)
+		limit(withoutEpisode, checker.HazardDelayedMessages)
 	}
 }
 
@@ -171,7 +173,7 @@ func (p Plan) limitByWorld(world string, limit limiter) {
 func (p Plan) limitByDiskFaults(limit limiter) {
 	unless := func(tests func(faults.Fault) bool, hazard string) {
 		if !slices.ContainsFunc(p.Faults, func(f faults.Fault) bool { return f.Episode > 0 && tests(f) }) {
-			limit("The plan has no episode for it.", hazard)
+			limit(withoutEpisode, hazard)
 		}
 	}
 	failsWrites := func(f faults.Fault) bool { return f.Kind == faults.DiskFull || f.Kind == faults.DiskWriteShort }

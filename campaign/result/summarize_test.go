@@ -258,6 +258,18 @@ func TestRecoveries(t *testing.T) {
 }
 
 // The summary includes the commands that the user needs next.
+func TestSummarySaysWhatAnInvariantMeans(t *testing.T) {
+	c := Summarize(about(1), failing([]string{loss}))
+	c.Findings[0].Property, c.Findings[0].Cause = checker.Invariants, "one-leader"
+	var b bytes.Buffer
+	if err := Summary(&b, "out", c, false); err != nil {
+		t.Fatal(err)
+	}
+	if want := "cause      invariants: one-leader: two brokers were leader"; !strings.Contains(b.String(), want) {
+		t.Errorf("the summary lacks %q:\n%s", want, b.String())
+	}
+}
+
 func TestSummary(t *testing.T) {
 	a := about(300)
 	a.Ended = EndedBudget

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/reports"
 	"pestle/reports/page"
@@ -79,13 +80,22 @@ func mainCause(dir string, c Campaign) (cause, next string) {
 	switch {
 	case len(c.Findings) > 0:
 		f := c.Findings[0]
-		return cmp.Or(f.Headline(), f.Property+": "+f.Cause), c.Next(dir, f)
+		return cmp.Or(f.Headline(), f.Property+": "+f.describeCause()), c.Next(dir, f)
 	case len(c.HarnessErrors) > 0:
 		return c.HarnessErrors[0].Example, c.HarnessErrors[0].Command
 	case len(c.Inconclusive) > 0:
 		return c.Inconclusive[0].Example, c.Inconclusive[0].Command
 	}
 	return "", ""
+}
+
+// describeCause returns the cause of a finding. It adds the meaning of an invariant to its name.
+func (f Finding) describeCause() string {
+	meaning := checker.DescribeInvariant(f.Cause)
+	if f.Property != checker.Invariants || meaning == "" {
+		return f.Cause
+	}
+	return f.Cause + ": " + meaning
 }
 
 // StatusWord returns the first words of the campaign's headline. If some runs passed and the others
@@ -194,7 +204,7 @@ func finding(b *strings.Builder, dir string, number int, f Finding) {
 		}
 		return
 	}
-	fmt.Fprintf(b, "\nfinding %d  %s: %s (fingerprint %s)\n  rate      %s\n", number, f.Property, format.Printable(f.Cause), format.Printable(f.Fingerprint), f.Rate)
+	fmt.Fprintf(b, "\nfinding %d  %s: %s (fingerprint %s)\n  rate      %s\n", number, f.Property, format.Printable(f.describeCause()), format.Printable(f.Fingerprint), f.Rate)
 	if number > 1 { // the conclusion explains the first
 		if headline := f.Headline(); headline != "" {
 			printLabelled(b, "  %-10s", [][2]string{{"cause", headline}})

@@ -329,9 +329,11 @@ func eventPrinter(out io.Writer, f replayFlags) func(sim.Moment) {
 	switch {
 	case f.message != "":
 		story := sim.NewStory(f.message)
+		heading := "The events around " + format.Printable(f.message) + ", each with its number, its time in seconds and its process:\n"
 		return func(m sim.Moment) {
 			if story.Observe(m) {
-				fmt.Fprintln(out, m)
+				fmt.Fprintf(out, "%s%s\n", heading, m)
+				heading = ""
 			}
 		}
 	case f.log != "":

@@ -19,7 +19,7 @@ type scenarioGroup struct {
 
 var scenarioGroups = []scenarioGroup{
 	{"Pestle's own broker, simulated, with nothing to install:", true, func(s scenarioEntry) bool {
-		return slices.Contains([]string{"first-light", "swarm", "leader-kill"}, s.Name)
+		return slices.Contains([]string{"first-light", "hazards", "swarm"}, s.Name)
 	}},
 	{"Other brokers with safe settings, after pestle systems install NAME:", true, func(s scenarioEntry) bool {
 		return strings.HasSuffix(s.Name, "-safe")

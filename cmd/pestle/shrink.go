@@ -54,7 +54,7 @@ Exit codes: 0 the result was saved, 2 harness error, 3 the run does not fail (or
 longer fails) or the search ended before its first failing run, 64 usage error.`,
 		Example: `  # These need the directory of a failed run:
   pestle shrink runs/first-light-7
-  pestle shrink runs/first-light-7 --out /tmp/small --save acked-before-sync
+  pestle shrink runs/first-light-7 --save acked-before-sync   # in a clone of Pestle
   pestle shrink campaigns/nightly/runs/kafka-3 --within 30m   # for a run with real processes`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return shrinkRun(cmd, args[0], f) },
@@ -83,6 +83,9 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 	}
 	if err := checkRunDir(run); err != nil {
 		return err
+	}
+	if f.save != "" && !isInClone() {
+		return fmt.Errorf("--save writes to %s, so run the command at the root of a clone of Pestle", shrink.RegressionDir)
 	}
 	if f.out == "" {
 		whole, err := filepath.Abs(run) // so that "." yields the directory's real name
@@ -121,6 +124,12 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 		fmt.Fprintf(cmd.ErrOrStderr(), "saved the regression test as %s\n", path)
 	}
 	return printShrunk(cmd, f.out, small, f.json)
+}
+
+// isInClone reports whether the working directory can take a regression test.
+func isInClone() bool {
+	_, err := os.Stat(filepath.Dir(shrink.RegressionDir))
+	return err == nil
 }
 
 func shrinkWorkerCommand() *cobra.Command {
