@@ -219,7 +219,7 @@ func faultClassOf(v checker.Violation) appnote.Class {
 // splitRemedies returns the project's remedies, which are all about outages, as those for the main
 // violation or those for a further finding. It returns none if the diagnosis already names the setting.
 func (r Run) splitRemedies(verdict checker.Verdict) (main, further []string) {
-	if r.Diagnosis != nil && len(r.Diagnosis.Remedies) > 0 {
+	if r.hasLossySetting() {
 		return nil, nil
 	}
 	_, v, _ := Subject(verdict)

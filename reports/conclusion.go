@@ -129,7 +129,7 @@ func nextAfterFailure(dir string, run Run, verdict checker.Verdict) string {
 		return run.episodeCommand(dir, verdict)
 	case v.Topic != "" && !run.isNarrowed():
 		return page.ReplayCommand(dir) + " --only " + format.Quoted(v.Topic) + " --times 3"
-	case len(run.Remedies) > 0: // the cause is known, so try the remedy
+	case len(run.Remedies) > 0 && !run.hasLossySetting(): // the user edits the project, and runs the same command
 		return run.Command
 	case !worlds.IsSimulated(run.World) && run.isNarrowed() && run.Application == nil: // such a replay may count as shrunk
 		return shrinkCommand(dir)
@@ -151,6 +151,9 @@ func (r Run) episodeCommand(dir string, verdict checker.Verdict) string {
 	}
 	return r.mainExplanation(verdict).EpisodeCommand(dir)
 }
+
+// hasLossySetting reports whether a setting of the scenario explains the failure.
+func (r Run) hasLossySetting() bool { return r.Diagnosis != nil && len(r.Diagnosis.Remedies) > 0 }
 
 // isNarrowed reports whether the run is a replay of a part of another.
 func (r Run) isNarrowed() bool { return strings.Contains(r.Command, " --only ") }

@@ -46,7 +46,7 @@ func (r Run) knownView(verdict checker.Verdict) (view knownView) {
 			others = append(others, p.Slug)
 		}
 	}
-	isExplained := len(r.Remedies) > 0 || r.Diagnosis != nil && len(r.Diagnosis.Remedies) > 0
+	isExplained := len(r.Remedies) > 0 || r.hasLossySetting()
 	if others != nil && !isExplained && (view.Bugs != nil || r.Subject != nil && known.Covers(r.Subject.System)) {
 		view.New = "Violations of " + strings.Join(others, ", ") + " match no bug that Pestle recognises."
 	}

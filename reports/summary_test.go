@@ -85,6 +85,7 @@ func TestARunThatDoesNotPassEndsWithCauseAndNextCommand(t *testing.T) {
 	}}}
 	weak := checker.Verdict{Status: checker.Inconclusive, Reason: "no kill fault took effect"}
 	small := &Smallest{Story: Story{What: "It was lost."}, Command: "pestle replay runs/a/smallest"}
+	remedies := []string{"Turn on the sync."}
 	for _, c := range []struct {
 		run         Run
 		verdict     checker.Verdict
@@ -94,6 +95,8 @@ func TestARunThatDoesNotPassEndsWithCauseAndNextCommand(t *testing.T) {
 		{Run{World: "sim", Shrunk: true}, lost, "no-data-loss", "pestle replay runs/a --message producer-1-2"},
 		{Run{World: "sim", Smallest: small}, lost, "It was lost.", small.Command},
 		{Run{World: "process"}, lost, "no-data-loss", "pestle shrink runs/a"},
+		{Run{World: "docker", Command: "pestle run a", Remedies: remedies}, lost, "no-data-loss", "pestle run a"},
+		{Run{World: "docker", Command: "pestle run a", Remedies: remedies, Diagnosis: &Diagnosis{Remedies: remedies}}, lost, "no-data-loss", "pestle shrink runs/a"},
 		{Run{}, weak, weak.Reason, "pestle check runs/a --verbose"},
 		{Run{Partial: true, Command: "pestle run a"}, weak, "the run was interrupted", "pestle run a"},
 		{Run{LeftOut: []string{"needs root"}}, weak, "needs root", "pestle doctor"},
