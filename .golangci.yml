@@ -36,9 +36,9 @@ linters:
         - (*database/sql.Rows).Close # Err has told before
         # Nothing of it is needed any more.
         - (*pestle/client.Client).Close # every publish has had its own result
-        - (*pestle/systems/artemis.link).Close
-        - (*pestle/systems/rabbitmq.link).Close
-        - (*pestle/systems/rabbitmq/stream.Conn).Close
+        - (*pestle/systems/internal/artemis.link).Close
+        - (*pestle/systems/internal/rabbitmq.link).Close
+        - (*pestle/systems/internal/rabbitmq/stream.Conn).Close
         - (*github.com/segmentio/kafka-go.Conn).Close
         - (*github.com/segmentio/kafka-go.ConsumerGroup).Close
     gocritic:

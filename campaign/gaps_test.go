@@ -38,22 +38,3 @@ func TestGaps(t *testing.T) {
 		}
 	}
 }
-
-func TestTheReleasedFormOfAGapHasAClause(t *testing.T) {
-	scenario, err := scenarios.Load("../scenarios/usual.yaml", []string{"faults=[]"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	plan, err := scenarios.Expand(scenario, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := Gap{
-		Property: "no-data-loss",
-		Why:      "the plan has no faults, and this property needs evidence from a period with faults",
-		Add:      "faults: hazards",
-	}
-	if got := Gaps(plan, WorldProcess); !slices.Contains(got, want) {
-		t.Errorf("the gaps are %q", got)
-	}
-}

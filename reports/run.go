@@ -80,11 +80,6 @@ type Run struct {
 	// Omissions lists the known triggers of failures that the plan leaves out. They do not
 	// affect the outcome.
 	Omissions []scenarios.Omission
-
-	// Story is used when Moments is empty.
-	//
-	// Deprecated: Use Moments.
-	Story []sim.Moment
 }
 
 // Environment describes the machine and software of a run. Unknown values are empty or 0.

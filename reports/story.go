@@ -163,7 +163,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 		threats := t.laterThreats(effective)
 		t.steps, room = append(t.steps, threats...), room+len(threats) // They must not displace the send.
 	}
-	t.addBrokerSteps(run.moments(), effective)
+	t.addBrokerSteps(run.Moments, effective)
 	what := t.describeViolation(slug, v)
 	if v.Vanished() {
 		what = t.vanished(v, events)

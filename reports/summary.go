@@ -246,7 +246,7 @@ func (s *summary) properties() string {
 			strings.Repeat(" ", statusWidth-len(word)), Wrap(format.Printable(s.describeProperty(p, SummaryWidth-indent)), indent))
 		b.WriteString(strings.TrimRight(row, " ") + "\n")
 		if text := s.describeObligations(p); text != "" {
-			b.WriteString(strings.Repeat(" ", indent) + Wrap(page.Printable(text), indent) + "\n")
+			b.WriteString(strings.Repeat(" ", indent) + Wrap(format.Printable(text), indent) + "\n")
 		}
 	}
 	passed := "passed"

@@ -7,7 +7,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/form"
-	"pestle/scenarios/form/formtest"
+	"pestle/internal/form/formtest"
 )
 
 // kindIndex renders the names of the fault catalog as a Markdown list, one item per class.

@@ -6,7 +6,7 @@ import (
 	"flag"
 	"os"
 	"pestle/internal/form"
-	"pestle/scenarios/form/formtest"
+	"pestle/internal/form/formtest"
 	"regexp"
 	"strings"
 	"testing"

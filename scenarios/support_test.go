@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"pestle/faults"
-	"pestle/scenarios/form/formtest"
+	"pestle/internal/form/formtest"
 	"pestle/systems/target"
 )
 

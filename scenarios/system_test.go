@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/internal/form/formtest"
 	"pestle/internal/testsize"
-	"pestle/scenarios/form/formtest"
 	"pestle/systems/target"
 )
 

@@ -13,10 +13,10 @@ import (
 	"pestle/history"
 	"pestle/history/random"
 	"pestle/run"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
+	"pestle/sim/internal/network"
 	"pestle/sim/internal/simdir"
 	"pestle/sim/internal/simhttp"
-	"pestle/sim/network"
 )
 
 const (

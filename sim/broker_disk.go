@@ -7,7 +7,7 @@ import (
 	"pestle/broker/step"
 	"pestle/history"
 	"pestle/history/random"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
 	"pestle/sim/internal/simdir"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"pestle/broker/step"
-	"pestle/sim/network"
+	"pestle/sim/internal/network"
 )
 
 func (b *broker) handleNotice(now int64, n *network.Notice) {

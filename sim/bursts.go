@@ -12,7 +12,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/random"
-	"pestle/sim/network"
+	"pestle/sim/internal/network"
 )
 
 // A burst is many requests of one kind at the same instant, on a topic of its own. Bursts

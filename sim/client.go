@@ -6,8 +6,8 @@ import (
 
 	"pestle/broker/journal"
 	"pestle/history"
-	"pestle/sim/network"
-	nsq "pestle/systems/nsq/client"
+	"pestle/sim/internal/network"
+	nsq "pestle/systems/nsqclient"
 	"pestle/workload"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"pestle/broker/step"
 	"pestle/history"
-	"pestle/sim/network"
+	"pestle/sim/internal/network"
 	"pestle/workload"
 )
 

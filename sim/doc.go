@@ -4,7 +4,7 @@
 // bit, on any machine. A simulated minute takes well under a second.
 //
 // The package steps the pure (ring 0) state machines of the broker and the clients,
-// executes their effects on sim/network and sim/disk, drives the run through its phases,
+// executes their effects on sim/internal/network and sim/internal/disk, drives the run through its phases,
 // and hashes every event and effect. It does not evaluate the history: as in the process
 // world, the merged history goes to the caller's sink, which passes it to the checker.
 //
@@ -36,7 +36,7 @@
 // If Target.Nodes is above one, the brokers form a cluster. Their messages to each other
 // travel in ordered streams if the plan sets Simulation.PeerStreams. Otherwise they are
 // datagrams, which some runs lose, duplicate or delay even without a fault. The Raft library
-// draws its election timeouts from crypto/rand, which package sim/chance redirects for one
+// draws its election timeouts from crypto/rand, which package sim/internal/chance redirects for one
 // run at a time. Each incarnation of a broker draws from its own stream.
 //
 // Package sim/invariant checks the cluster from outside: each broker after each of its

@@ -8,7 +8,7 @@ import (
 
 	"pestle/broker/nsq"
 	"pestle/internal/nsqframe"
-	"pestle/sim/network"
+	"pestle/sim/internal/network"
 )
 
 // probeConn is a connection of the epilogue. It sends raw commands, because the NSQ client

@@ -6,7 +6,7 @@ import (
 
 	"pestle/broker/step"
 	"pestle/history/random"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
 	"pestle/sim/invariant"
 )
 

@@ -8,8 +8,8 @@ import (
 	"pestle/history"
 	"pestle/history/queue"
 	"pestle/run/generator"
+	"pestle/sim/internal/network"
 	"pestle/sim/internal/simhttp"
-	"pestle/sim/network"
 )
 
 // listingTime is the part of the drain phase that the generator leaves for its final listing, and

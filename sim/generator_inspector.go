@@ -6,8 +6,8 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/step"
 	"pestle/run/generator"
+	"pestle/sim/internal/network"
 	"pestle/sim/invariant"
-	"pestle/sim/network"
 )
 
 // inspector implements generator.Inspector.

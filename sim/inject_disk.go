@@ -3,7 +3,7 @@ package sim
 import (
 	"pestle/faults"
 	"pestle/run"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
 )
 
 // diskInjection returns the functions that inject and heal a disk fault, or false if k is

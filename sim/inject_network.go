@@ -2,7 +2,7 @@ package sim
 
 import (
 	"pestle/faults"
-	"pestle/sim/network"
+	"pestle/sim/internal/network"
 )
 
 // networkInjection returns the functions that inject and heal a network fault, or false if

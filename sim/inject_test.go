@@ -8,8 +8,8 @@ import (
 	"pestle/history"
 	"pestle/internal/testsize"
 	"pestle/scenarios"
-	"pestle/sim/network"
-	"pestle/sim/schedule"
+	"pestle/sim/internal/network"
+	"pestle/sim/internal/schedule"
 )
 
 // TestConditionOf checks how each kind of network fault degrades a link. Every fault starts

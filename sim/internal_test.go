@@ -10,12 +10,12 @@ import (
 	"pestle/history"
 	"pestle/internal/testsize"
 	"pestle/scenarios"
-	"pestle/sim/chance"
-	"pestle/sim/disk"
+	"pestle/sim/internal/chance"
+	"pestle/sim/internal/disk"
+	"pestle/sim/internal/network"
 	"pestle/sim/internal/simdir"
 	"pestle/sim/internal/simhttp"
 	"pestle/sim/invariant"
-	"pestle/sim/network"
 )
 
 // small returns a plan with one producer and one consumer.

@@ -7,8 +7,8 @@ import (
 	"pestle/history"
 	"pestle/history/queue"
 	"pestle/run/generator"
+	"pestle/sim/internal/network"
 	"pestle/sim/internal/simdir"
-	"pestle/sim/network"
 )
 
 // layout is what the current round's history says about the leaders, the partitions and the delays.

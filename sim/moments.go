@@ -7,8 +7,8 @@ import (
 
 	"pestle/broker/step"
 	"pestle/history"
-	"pestle/sim/disk"
-	"pestle/sim/network"
+	"pestle/sim/internal/disk"
+	"pestle/sim/internal/network"
 	"pestle/workload"
 )
 

@@ -6,9 +6,9 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/scenarios"
+	"pestle/sim/internal/network"
 	"pestle/sim/internal/simdir"
 	"pestle/sim/internal/simhttp"
-	"pestle/sim/network"
 )
 
 // Options configures a simulated run.

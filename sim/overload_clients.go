@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"pestle/broker/nsq"
+	"pestle/sim/internal/network"
 	"pestle/sim/internal/overload"
-	"pestle/sim/network"
 )
 
 // loadReady is the RDY count of a consumer in an overload.

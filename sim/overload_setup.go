@@ -6,9 +6,9 @@ import (
 
 	"pestle/broker/step"
 	"pestle/scenarios"
+	"pestle/sim/internal/network"
 	"pestle/sim/internal/overload"
 	"pestle/sim/internal/simhttp"
-	"pestle/sim/network"
 )
 
 const (

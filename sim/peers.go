@@ -6,8 +6,8 @@ import (
 
 	"pestle/broker/step"
 	"pestle/history/random"
-	"pestle/sim/network"
-	"pestle/sim/schedule"
+	"pestle/sim/internal/network"
+	"pestle/sim/internal/schedule"
 )
 
 // peerNetwork carries the frames between brokers.

@@ -8,8 +8,8 @@ import (
 	"pestle/history"
 	"pestle/history/random"
 	"pestle/run"
-	"pestle/sim/network"
-	"pestle/sim/schedule"
+	"pestle/sim/internal/network"
+	"pestle/sim/internal/schedule"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"pestle/broker/core"
-	"pestle/sim/chance"
-	"pestle/sim/footprint"
+	"pestle/internal/footprint"
+	"pestle/sim/internal/chance"
 	"pestle/sim/internal/simdir"
 	"pestle/sim/internal/simhttp"
 )

@@ -5,7 +5,7 @@ import (
 
 	"pestle/broker/step"
 	"pestle/history"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
 )
 
 // storyRow is a test case: a simulator event, whether it belongs in the message's timeline,

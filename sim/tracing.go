@@ -3,8 +3,8 @@ package sim
 import (
 	"pestle/broker/step"
 	"pestle/history"
-	"pestle/sim/disk"
-	"pestle/sim/network"
+	"pestle/sim/internal/disk"
+	"pestle/sim/internal/network"
 	"pestle/workload"
 )
 

@@ -9,7 +9,7 @@ import (
 	"pestle/broker/core"
 	"pestle/broker/journal"
 	"pestle/history/random"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
 	"pestle/sim/invariant"
 )
 

@@ -11,7 +11,7 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/step"
 	"pestle/history/random"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
 	"pestle/sim/invariant"
 	"pestle/systems/target"
 )

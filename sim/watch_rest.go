@@ -8,8 +8,8 @@ import (
 	"pestle/broker/step"
 	"pestle/history"
 	"pestle/history/random"
+	"pestle/sim/internal/network"
 	"pestle/sim/invariant"
-	"pestle/sim/network"
 )
 
 // This file looks for leaks. A leak is easiest to see in a broker that should hold nothing.

@@ -7,10 +7,10 @@ import (
 	"pestle/broker/core"
 	"pestle/broker/step"
 	"pestle/faults"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
+	"pestle/sim/internal/network"
 	"pestle/sim/internal/overload"
 	"pestle/sim/invariant"
-	"pestle/sim/network"
 )
 
 func (w *world) runFor(ns int64) { w.run(w.now()+ns, func() bool { return false }) }

@@ -11,12 +11,12 @@ import (
 	"pestle/history/random"
 	"pestle/run"
 	"pestle/scenarios"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
+	"pestle/sim/internal/network"
+	"pestle/sim/internal/schedule"
 	"pestle/sim/internal/simdir"
 	"pestle/sim/internal/simhttp"
 	"pestle/sim/invariant"
-	"pestle/sim/network"
-	"pestle/sim/schedule"
 	"pestle/systems/target"
 )
 

@@ -21,5 +21,5 @@ step_generate() {
 step golden 'write the expected outputs of tests; read their diff before you commit it'
 step_golden() {
 	need_go
-	go test -vet off -short ./campaign/overview ./checker ./reports -update
+	go test -vet off -short ./campaign/internal/overview ./checker ./reports -update
 }

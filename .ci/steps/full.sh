@@ -40,7 +40,7 @@ step_race_ring0() {
 	export CGO_ENABLED=1
 	# These packages are left out: they start no goroutine, which detlint enforces,
 	# and their tests take minutes under the race detector.
-	mapfile -t packages < <("$tmp/detlint" packages | grep -vxE 'pestle/(broker/core|checker|scenarios|sim|sim/disk)')
+	mapfile -t packages < <("$tmp/detlint" packages | grep -vxE 'pestle/(broker/core|checker|scenarios|sim|sim/internal/disk)')
 	go test -count 1 -vet off -race -short "${packages[@]}"
 	PESTLE_TEST_FULL=1 go test -count 1 -vet off -race -run '^TestHashes$' ./sim
 }
@@ -471,7 +471,7 @@ step_integration() {
 	"$pestle" systems install activemq beanstalkd kafka nats nsq rabbitmq rabbitmq-stream redis # their tests would be skipped
 	export PESTLE_TEST_INTEGRATION=1
 	go test -count 1 -timeout 20m ./compose ./systems/...
-	go test -count 1 -timeout 20m -parallel 4 -run InContainers ./campaign/conformance -control
+	go test -count 1 -timeout 20m -parallel 4 -run InContainers ./campaign/internal/conformance -control
 	go test -count 1 -run 'TestRunOnRunningServer|TestScripts/^docker$' ./cmd/pestle
 }
 

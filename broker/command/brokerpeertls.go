@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"pestle/broker/server/peer"
+	"pestle/broker/internal/peer"
 	"pestle/internal/certs"
 	"pestle/internal/cli"
 )

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"pestle/broker/internal/peer"
 	"pestle/broker/server"
-	"pestle/broker/server/peer"
 	"pestle/internal/certs"
 	"pestle/internal/certs/certtest"
 	"pestle/internal/cli"

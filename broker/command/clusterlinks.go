@@ -6,8 +6,8 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"pestle/broker/internal/peer"
 	"pestle/broker/server"
-	"pestle/broker/server/peer"
 )
 
 // printLinks prints which of the queried node's links are protected. It prints nothing for

@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pestle/broker/client"
 	"pestle/broker/core"
+	"pestle/broker/internal/client"
 	"pestle/broker/nsq"
 	"pestle/broker/server/datadir"
 	"pestle/broker/state"

@@ -1,9 +1,9 @@
 package core
 
 import (
-	"pestle/broker/consensus"
-	"pestle/broker/proposal"
-	"pestle/broker/replica"
+	"pestle/broker/internal/consensus"
+	"pestle/broker/internal/proposal"
+	"pestle/broker/internal/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )

@@ -10,7 +10,7 @@ import (
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
-	"pestle/sim/footprint"
+	"pestle/internal/footprint"
 )
 
 // paged returns a configuration in which a few hundred messages already form an on-disk

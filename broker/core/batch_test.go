@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/broker/internal/storage"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
-	"pestle/broker/storage"
 )
 
 // together passes the pending commands of several clients to the broker in one batch.

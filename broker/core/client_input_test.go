@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/broker/internal/proposal"
 	"pestle/broker/nsq"
-	"pestle/broker/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )

@@ -3,7 +3,7 @@ package core
 import (
 	"testing"
 
-	"pestle/broker/replica"
+	"pestle/broker/internal/replica"
 	"pestle/broker/step"
 )
 

@@ -3,7 +3,7 @@ package core
 import (
 	"testing"
 
-	"pestle/broker/proposal"
+	"pestle/broker/internal/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )

@@ -1,14 +1,14 @@
 package core
 
 import (
-	"pestle/broker/client"
-	"pestle/broker/cluster"
-	"pestle/broker/consensus"
-	"pestle/broker/delivery"
+	"pestle/broker/internal/client"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/consensus"
+	"pestle/broker/internal/delivery"
 	"pestle/broker/internal/relay"
+	"pestle/broker/internal/storage"
 	"pestle/broker/state"
 	"pestle/broker/step"
-	"pestle/broker/storage"
 )
 
 // Core is the state machine of one broker node. Recovery.Finish creates it.

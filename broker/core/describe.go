@@ -3,8 +3,8 @@ package core
 import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"pestle/broker/cluster"
-	"pestle/broker/codec"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/codec"
 	"pestle/broker/internal/relay"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/proposal"
+	"pestle/broker/internal/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/broker/cluster"
+	"pestle/broker/internal/cluster"
 	"pestle/broker/step"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/replica"
+	"pestle/broker/internal/replica"
 	"pestle/broker/step"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/broker/client"
-	"pestle/broker/consensus"
+	"pestle/broker/internal/client"
+	"pestle/broker/internal/consensus"
 	"pestle/broker/step"
 )
 

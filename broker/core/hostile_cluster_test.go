@@ -10,8 +10,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"pestle/broker/consensus"
 	"pestle/broker/index"
+	"pestle/broker/internal/consensus"
 	"pestle/broker/journal"
 	"pestle/broker/nsq"
 	"pestle/broker/step"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/cluster"
-	"pestle/broker/codec"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/codec"
 	"pestle/broker/step"
 )
 
@@ -231,7 +231,7 @@ func TestALostRefusalIsRepeated(t *testing.T) {
 	c.pass(100 * step.Millisecond)
 	for _, taken := range c.nodes[lead].core.consensus.Replicas[1].Streams {
 		for seq := range taken.Last {
-			if why := taken.WhyNot(seq + 1); why != "" {
+			if why := taken.RefusalOf(seq + 1).Text; why != "" {
 				t.Errorf("a refusal is kept of which everybody knows: %s", why)
 			}
 		}

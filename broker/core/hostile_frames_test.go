@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/cluster"
+	"pestle/broker/internal/cluster"
 	"pestle/broker/step"
 	"pestle/history/random"
 	"pestle/internal/testsize"

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/cluster"
-	"pestle/broker/codec"
-	"pestle/broker/consensus"
-	"pestle/broker/replica"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/codec"
+	"pestle/broker/internal/consensus"
+	"pestle/broker/internal/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"

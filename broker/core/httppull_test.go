@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/cluster"
-	"pestle/broker/codec"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/codec"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
 )

@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/client"
-	"pestle/broker/cluster"
 	"pestle/broker/internal/backup"
+	"pestle/broker/internal/client"
+	"pestle/broker/internal/cluster"
 	"pestle/broker/internal/keyvalue"
 	"pestle/broker/internal/policy"
-	"pestle/broker/proposal"
-	"pestle/broker/replica"
+	"pestle/broker/internal/proposal"
+	"pestle/broker/internal/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/client"
-	"pestle/broker/cluster"
-	"pestle/broker/consensus"
+	"pestle/broker/internal/client"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/consensus"
+	"pestle/broker/internal/replica"
 	"pestle/broker/journal"
-	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )

@@ -7,9 +7,9 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"pestle/broker/cluster"
-	"pestle/broker/codec"
-	"pestle/broker/replica"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/codec"
+	"pestle/broker/internal/replica"
 	"pestle/broker/step"
 )
 

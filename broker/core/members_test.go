@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"pestle/broker/replica"
+	"pestle/broker/internal/replica"
 	"pestle/broker/step"
 )
 

@@ -3,7 +3,7 @@ package core
 import (
 	"testing"
 
-	"pestle/broker/consensus"
+	"pestle/broker/internal/consensus"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/client"
+	"pestle/broker/internal/client"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
 )

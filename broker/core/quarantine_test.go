@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/cluster"
-	"pestle/broker/consensus"
-	"pestle/broker/proposal"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/consensus"
+	"pestle/broker/internal/proposal"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )

@@ -8,16 +8,16 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/broker/client"
-	"pestle/broker/cluster"
-	"pestle/broker/consensus"
-	"pestle/broker/delivery"
 	"pestle/broker/index"
+	"pestle/broker/internal/client"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/consensus"
+	"pestle/broker/internal/delivery"
 	"pestle/broker/internal/relay"
+	"pestle/broker/internal/storage"
 	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
-	"pestle/broker/storage"
 )
 
 // Recovery builds a Core from the journal that the node's previous incarnation left.

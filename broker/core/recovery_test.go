@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"pestle/broker/index"
+	"pestle/broker/internal/replica"
 	"pestle/broker/journal"
-	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
 	"pestle/internal/testsize"

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"pestle/broker/index"
+	"pestle/broker/internal/storage"
 	"pestle/broker/journal"
 	"pestle/broker/state"
-	"pestle/broker/storage"
 )
 
 // The journal can hold copies of messages that the node never used: a snapshot was abandoned, or

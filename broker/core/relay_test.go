@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/cluster"
+	"pestle/broker/internal/cluster"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"

@@ -7,11 +7,11 @@ import (
 	"maps"
 	"slices"
 
-	"pestle/broker/cluster"
 	"pestle/broker/index"
+	"pestle/broker/internal/cluster"
 	"pestle/broker/internal/journalv1"
+	"pestle/broker/internal/replica"
 	"pestle/broker/journal"
-	"pestle/broker/replica"
 	"pestle/broker/state"
 )
 

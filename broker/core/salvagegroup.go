@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
-	"pestle/broker/consensus"
 	"pestle/broker/index"
+	"pestle/broker/internal/consensus"
 	"pestle/broker/internal/policy"
+	"pestle/broker/internal/replica"
 	"pestle/broker/journal"
-	"pestle/broker/replica"
 	"pestle/broker/state"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"pestle/broker/cluster"
+	"pestle/broker/internal/cluster"
 	"pestle/broker/step"
 )
 

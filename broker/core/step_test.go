@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/cluster"
+	"pestle/broker/internal/cluster"
 	"pestle/broker/step"
 )
 

@@ -1,7 +1,7 @@
 package core
 
 import (
-	"pestle/broker/consensus"
+	"pestle/broker/internal/consensus"
 	"pestle/broker/step"
 )
 

@@ -1,10 +1,10 @@
 package core
 
 import (
-	"pestle/broker/cluster"
-	"pestle/broker/codec"
-	"pestle/broker/consensus"
-	"pestle/broker/replica"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/codec"
+	"pestle/broker/internal/consensus"
+	"pestle/broker/internal/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
 )

@@ -3,7 +3,7 @@ package index
 import (
 	"slices"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 	"pestle/broker/journal"
 )
 

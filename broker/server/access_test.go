@@ -24,8 +24,8 @@ import (
 	gonsq "github.com/nsqio/go-nsq"
 
 	"pestle/broker/internal/access"
+	"pestle/broker/internal/peer"
 	"pestle/broker/nsq"
-	"pestle/broker/server/peer"
 	"pestle/internal/certs"
 	"pestle/internal/certs/certtest"
 )

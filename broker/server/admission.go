@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/broker/internal/socket"
 	"pestle/broker/nsq"
-	"pestle/broker/server/socket"
 )
 
 const (

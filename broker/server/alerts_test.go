@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"pestle/broker/server/peer"
+	"pestle/broker/internal/peer"
 )
 
 // An alert on a misspelled metric never fires, and promtool cannot notice that.

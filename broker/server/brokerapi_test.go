@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"pestle/broker/cluster"
+	"pestle/broker/internal/cluster"
 	"pestle/broker/step"
 	"pestle/internal/brokerapi"
 )

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"pestle/broker/internal/queue"
 	"pestle/broker/server/datadir"
-	"pestle/broker/server/queue"
 	"pestle/broker/step"
 )
 

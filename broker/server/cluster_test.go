@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"pestle/broker/internal/peer"
+	"pestle/broker/internal/queue"
 	"pestle/broker/server/datadir"
-	"pestle/broker/server/peer"
-	"pestle/broker/server/queue"
 	"pestle/broker/step"
 )
 

@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"pestle/broker/internal/poll"
+	"pestle/broker/internal/queue"
+	"pestle/broker/internal/socket"
 	"pestle/broker/server/datadir"
-	"pestle/broker/server/internal/poll"
-	"pestle/broker/server/queue"
-	"pestle/broker/server/socket"
 	"pestle/broker/step"
 )
 

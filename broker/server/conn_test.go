@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"pestle/broker/server/internal/poll"
-	"pestle/broker/server/queue"
+	"pestle/broker/internal/poll"
+	"pestle/broker/internal/queue"
 	"pestle/broker/step"
 )
 

@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"testing"
 
+	"pestle/broker/internal/queue"
 	"pestle/broker/nsq"
 	"pestle/broker/server/datadir"
-	"pestle/broker/server/queue"
 	"pestle/broker/step"
 )
 

@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 
 	"pestle/broker/core"
+	"pestle/broker/internal/peer"
+	"pestle/broker/internal/poll"
+	"pestle/broker/internal/queue"
 	"pestle/broker/server/datadir"
-	"pestle/broker/server/internal/poll"
-	"pestle/broker/server/peer"
-	"pestle/broker/server/queue"
 	"pestle/broker/step"
 )
 

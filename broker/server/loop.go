@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"pestle/broker/core"
+	"pestle/broker/internal/peer"
+	"pestle/broker/internal/poll"
+	"pestle/broker/internal/queue"
 	"pestle/broker/server/datadir"
-	"pestle/broker/server/internal/poll"
-	"pestle/broker/server/peer"
-	"pestle/broker/server/queue"
 	"pestle/broker/step"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/broker/internal/queue"
 	"pestle/broker/server/datadir"
-	"pestle/broker/server/queue"
 	"pestle/broker/step"
 )
 

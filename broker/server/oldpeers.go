@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"pestle/broker/server/peer"
+	"pestle/broker/internal/peer"
 )
 
 // oldFramePrefix is the magic byte and the version with which release 0.1.0 starts every

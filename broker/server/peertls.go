@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"pestle/broker/cluster"
-	"pestle/broker/server/peer"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/peer"
 )
 
 var (

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"pestle/broker/server/peer"
+	"pestle/broker/internal/peer"
 	"pestle/broker/step"
 	"pestle/internal/certs"
 	"pestle/internal/certs/certtest"

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"pestle/broker/internal/peer"
 	"pestle/broker/internal/released"
 	"pestle/broker/journal"
 	"pestle/broker/nsq"
 	"pestle/broker/server/datadir"
-	"pestle/broker/server/peer"
 )
 
 // directoryWith returns a new directory that has the given files.

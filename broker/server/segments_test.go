@@ -8,8 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
+	"pestle/broker/internal/queue"
 	"pestle/broker/nsq"
-	"pestle/broker/server/queue"
 	"pestle/broker/step"
 )
 

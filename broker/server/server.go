@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"pestle/broker/internal/access"
+	"pestle/broker/internal/peer"
+	"pestle/broker/internal/poll"
 	"pestle/broker/nsq"
 	"pestle/broker/server/datadir"
-	"pestle/broker/server/internal/poll"
-	"pestle/broker/server/peer"
 	"pestle/broker/step"
 )
 

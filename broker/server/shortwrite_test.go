@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"pestle/broker/server/queue"
+	"pestle/broker/internal/queue"
 	"pestle/broker/step"
 	"pestle/internal/testsize"
 )

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"pestle/broker/internal/poll"
+	"pestle/broker/internal/socket"
 	"pestle/broker/nsq"
 	"pestle/broker/server/internal/compress"
-	"pestle/broker/server/internal/poll"
-	"pestle/broker/server/socket"
 	"pestle/broker/step"
 	"pestle/internal/certs"
 )

@@ -18,8 +18,8 @@ import (
 
 	"github.com/golang/snappy"
 
+	"pestle/broker/internal/queue"
 	"pestle/broker/nsq"
-	"pestle/broker/server/queue"
 	"pestle/broker/step"
 	"pestle/internal/certs"
 	"pestle/internal/certs/certtest"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 // KindAccess is the kind of an AccessChange entry, which belongs to the metadata group.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sort"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 // ByOffset maps message offsets to values and keeps them in order. There can be millions,

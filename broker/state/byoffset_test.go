@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 func TestByOffsetBehavesLikeASortedMap(t *testing.T) {

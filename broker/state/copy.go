@@ -3,8 +3,8 @@ package state
 import (
 	"encoding/binary"
 
-	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/codec"
 	"pestle/broker/journal"
 )
 

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/codec"
 	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
 )

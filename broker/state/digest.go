@@ -1,8 +1,8 @@
 package state
 
 import (
-	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/codec"
 	"pestle/broker/journal"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 // The kinds of log entries, which are also the kinds of their journal records. Kinds 0 and

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/codec"
 	"pestle/broker/journal"
 	"pestle/broker/nsq"
 )

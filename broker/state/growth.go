@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 	"pestle/broker/internal/keyvalue"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sort"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 // keyChunkBytes is the default size of a chunk of a keyLog, which then holds about 1,800 keys.

@@ -3,7 +3,7 @@ package state
 import (
 	"math"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 	"pestle/broker/internal/guard"
 	"pestle/broker/internal/keyvalue"
 )

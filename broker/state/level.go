@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 // Level is a cluster feature level: the set of formats that every member is known to read.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 // KindMembership is the kind of a Membership entry. It needs feature level 2.

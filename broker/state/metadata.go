@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 	"pestle/broker/internal/tally"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/codec"
 	"pestle/broker/internal/tally"
 	"pestle/broker/journal"
 )

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 // Placement is one partition of a topic and the data group that holds it.

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 // Preload decodes the idempotency keys of a group's checkpoint while the checkpoint arrives in pieces.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"math"
 
-	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/codec"
 	"pestle/broker/journal"
 )
 

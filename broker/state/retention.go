@@ -3,8 +3,8 @@ package state
 import (
 	"fmt"
 
-	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/codec"
 	"pestle/broker/internal/keyvalue"
 	"pestle/broker/nsq"
 )

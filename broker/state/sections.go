@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 	"pestle/broker/journal"
 )
 

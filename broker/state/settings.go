@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sort"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 	"pestle/broker/internal/policy"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 // SpanList holds ascending spans in their encoded form, so that an entry which has one is comparable.

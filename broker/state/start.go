@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 // From feature level 4 on, the entry that creates a channel also stores its start positions in the

@@ -14,7 +14,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/internal/binaryhash"
-	"pestle/campaign/overview"
+	"pestle/campaign/internal/overview"
 	"pestle/campaign/result"
 	"pestle/campaign/selftest/bugs"
 	"pestle/internal/platform"

@@ -18,9 +18,9 @@ import (
 	"pestle/campaign/rate"
 	"pestle/campaign/result"
 	"pestle/checker"
+	"pestle/internal/form/formtest"
 	"pestle/internal/testsize"
 	"pestle/reports"
-	"pestle/scenarios/form/formtest"
 )
 
 const policy = `targets:

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/tools/go/analysis/unitchecker"
 
-	"pestle/cmd/detlint/purity"
+	"pestle/cmd/internal/purity"
 )
 
 func main() {

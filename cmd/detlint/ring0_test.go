@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/cmd/detlint/purity"
+	"pestle/cmd/internal/purity"
 )
 
 // Every package and file named in the list of deterministic packages must exist, so that a
@@ -17,11 +17,11 @@ func TestStaticTableMatchesTree(t *testing.T) {
 	for _, p := range purity.Pestle {
 		dir := filepath.Join("../..", strings.TrimPrefix(p.Path, "pestle/"))
 		if files, _ := filepath.Glob(filepath.Join(dir, "*.go")); len(files) == 0 {
-			t.Errorf("cmd/detlint/purity/rings.go: there is no package %s: rename it in the table, or remove it", p.Path)
+			t.Errorf("cmd/internal/purity/rings.go: there is no package %s: rename it in the table, or remove it", p.Path)
 		}
 		for _, name := range p.Drivers {
 			if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
-				t.Errorf("cmd/detlint/purity/rings.go: %s has no driver file %s: remove it from the table", p.Path, name)
+				t.Errorf("cmd/internal/purity/rings.go: %s has no driver file %s: remove it from the table", p.Path, name)
 			}
 		}
 	}

@@ -1,5 +1,5 @@
 // Package disk injects disk faults into the real files of a broker that runs as a real
-// process. It is the counterpart of sim/disk and follows the rules in that package's
+// process. It is the counterpart of sim/internal/disk and follows the rules in that package's
 // comment on what each fault does and what a power loss may leave.
 //
 // The package tracks which data is durable, and implements system call faults, media faults
@@ -24,7 +24,7 @@
 // process must be killed.
 //
 // The directory entries of a rename are kept or lost together, as in a journaling file
-// system. sim/disk has no renames.
+// system. sim/internal/disk has no renames.
 //
 // # Files that hold messages
 //

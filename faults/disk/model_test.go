@@ -8,7 +8,7 @@ import (
 	"pestle/faults/disk/lot"
 )
 
-// model is a simple reference model of the power-loss rules in sim/disk's package comment.
+// model is a simple reference model of the power-loss rules in sim/internal/disk's package comment.
 // For each part of the disk it stores every state since the last sync, with the number of
 // the operation that produced it.
 type model struct {

@@ -26,7 +26,7 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/agent"
-	"pestle/faults/agent/shaper"
+	"pestle/faults/internal/shaper"
 	"pestle/history/stream"
 )
 

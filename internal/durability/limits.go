@@ -17,7 +17,7 @@ func Implementations() []Implementation {
 	return []Implementation{Simulator, BrokerDisk, FUSE, RealDisk, Sweep}
 }
 
-// Simulator is the disk of package sim/disk.
+// Simulator is the disk of package sim/internal/disk.
 var Simulator = Implementation{name: "simulator", lacks: callsBeyondTheBroker()}
 
 // BrokerDisk is the disk inside Pestle's own broker in a container, Dir of package faults/disk.

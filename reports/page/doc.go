@@ -3,7 +3,7 @@
 // atomic file replacement.
 //
 // The pages' content is defined elsewhere: in package reports for a run, and in
-// campaign/overview for a campaign.
+// campaign/internal/overview for a campaign.
 //
 //	var text = page.Parse("run", source)
 //	view := struct {

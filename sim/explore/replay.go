@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/sim/chance"
+	"pestle/sim/internal/chance"
 	"pestle/sim/internal/scene"
 )
 

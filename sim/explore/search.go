@@ -16,7 +16,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/sim/chance"
+	"pestle/sim/internal/chance"
 	"pestle/sim/internal/rewind"
 	"pestle/sim/internal/scene"
 )

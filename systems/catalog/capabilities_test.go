@@ -21,7 +21,7 @@ import (
 	"pestle/systems"
 	"pestle/systems/adapter"
 	"pestle/systems/catalog"
-	"pestle/systems/nsq/client"
+	"pestle/systems/nsqclient"
 	"pestle/systems/target"
 	"pestle/workload"
 )
@@ -70,7 +70,7 @@ func declares[I any](c target.Capability) probe {
 
 // mutes reports whether producers can turn heartbeats off. Only Pestle's own NSQ client can.
 func mutes(s subject) bool {
-	_, ok := s.producer.(*client.Sockets)
+	_, ok := s.producer.(*nsqclient.Sockets)
 	return ok
 }
 
@@ -222,7 +222,7 @@ func (s subject) carries(effects []workload.Effect) bool {
 			if limited.Check(e) != nil {
 				return false
 			}
-		} else if _, native := c.(*client.Sockets); !native {
+		} else if _, native := c.(*nsqclient.Sockets); !native {
 			s.Fatalf("%T does not say which effects it implements; wrap it with adapter.Implementing", c)
 		}
 	}

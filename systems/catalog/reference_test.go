@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/internal/form/formtest"
 	"pestle/scenarios"
-	"pestle/scenarios/form/formtest"
 	"pestle/systems"
 	"pestle/systems/catalog"
 	"pestle/systems/target"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 	"pestle/broker/journal"
 	"pestle/broker/state"
 )

@@ -10,9 +10,9 @@ import (
 	"io"
 	"slices"
 
-	"pestle/broker/cluster"
-	"pestle/broker/codec"
-	"pestle/broker/consensus"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/codec"
+	"pestle/broker/internal/consensus"
 	"pestle/broker/internal/newjournal"
 	"pestle/broker/journal"
 	"pestle/broker/state"

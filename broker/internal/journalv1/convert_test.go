@@ -12,14 +12,14 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/broker/cluster"
-	"pestle/broker/codec"
-	"pestle/broker/consensus"
 	"pestle/broker/core"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/codec"
+	"pestle/broker/internal/consensus"
 	"pestle/broker/internal/journalv1"
 	"pestle/broker/internal/released"
+	"pestle/broker/internal/replica"
 	"pestle/broker/journal"
-	"pestle/broker/replica"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/codec"
+	"pestle/broker/internal/replica"
 	"pestle/broker/journal"
-	"pestle/broker/replica"
 	"pestle/broker/state"
 )
 

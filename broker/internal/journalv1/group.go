@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"pestle/broker/index"
+	"pestle/broker/internal/replica"
 	"pestle/broker/journal"
-	"pestle/broker/replica"
 	"pestle/broker/state"
 )
 

@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"pestle/broker/codec"
-	"pestle/broker/replica"
+	"pestle/broker/internal/codec"
+	"pestle/broker/internal/replica"
 	"pestle/broker/state"
 )
 

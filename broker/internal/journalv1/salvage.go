@@ -4,8 +4,8 @@ import (
 	"iter"
 
 	"pestle/broker/index"
+	"pestle/broker/internal/replica"
 	"pestle/broker/journal"
-	"pestle/broker/replica"
 	"pestle/broker/state"
 )
 

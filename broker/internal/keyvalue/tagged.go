@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 // The tagged form stores a setting from feature level 3 on, and can gain fields:

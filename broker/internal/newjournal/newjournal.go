@@ -12,11 +12,11 @@ import (
 	"maps"
 	"slices"
 
-	"pestle/broker/codec"
 	"pestle/broker/index"
+	"pestle/broker/internal/codec"
+	"pestle/broker/internal/storage"
 	"pestle/broker/journal"
 	"pestle/broker/state"
-	"pestle/broker/storage"
 )
 
 const (

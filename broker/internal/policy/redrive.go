@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 	"pestle/broker/internal/keyvalue"
 	"pestle/broker/nsq"
 )

@@ -3,7 +3,7 @@ package policy
 import (
 	"fmt"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 	"pestle/broker/internal/keyvalue"
 )
 

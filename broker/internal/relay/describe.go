@@ -1,6 +1,6 @@
 package relay
 
-import "pestle/broker/codec"
+import "pestle/broker/internal/codec"
 
 // Describe passes the name of each record in an encoded segment to visit, for traces. A segment
 // that only acknowledges has none. It assumes that the segment starts with a record.

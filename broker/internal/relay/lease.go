@@ -3,7 +3,7 @@ package relay
 import (
 	"container/list"
 
-	"pestle/broker/delivery"
+	"pestle/broker/internal/delivery"
 	"pestle/broker/nsq"
 	"pestle/broker/step"
 )

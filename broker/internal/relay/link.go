@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"pestle/broker/delivery"
+	"pestle/broker/internal/delivery"
 	"pestle/broker/internal/guard"
 	"pestle/broker/state"
 	"pestle/broker/step"

@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
-	"pestle/broker/cluster"
-	"pestle/broker/codec"
-	"pestle/broker/consensus"
-	"pestle/broker/delivery"
+	"pestle/broker/internal/cluster"
+	"pestle/broker/internal/codec"
+	"pestle/broker/internal/consensus"
+	"pestle/broker/internal/delivery"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )

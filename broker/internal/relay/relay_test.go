@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"testing"
 
-	"pestle/broker/delivery"
+	"pestle/broker/internal/delivery"
 	"pestle/history/random"
 )
 

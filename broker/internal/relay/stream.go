@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"pestle/broker/codec"
+	"pestle/broker/internal/codec"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"container/list"
 	"slices"
 
-	"pestle/broker/delivery"
+	"pestle/broker/internal/delivery"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"

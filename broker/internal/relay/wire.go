@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"math"
 
-	"pestle/broker/codec"
-	"pestle/broker/delivery"
+	"pestle/broker/internal/codec"
+	"pestle/broker/internal/delivery"
 	"pestle/broker/nsq"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"pestle/broker/core"
-	"pestle/broker/server/queue"
+	"pestle/broker/internal/queue"
 	"pestle/broker/step"
 )
 

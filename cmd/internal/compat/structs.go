@@ -22,7 +22,7 @@ var privateJSON = []string{
 	"antithesis", "broker/internal/adminui", "internal/adminui", "campaign/conductor", "campaign/fleet/protocol.go", "campaign/process",
 	"compose/testcluster", "docs",
 	"faults/agent", "faults/clock", "faults/control", "faults/disk", "cmd/internal/compat", "internal/compat", "run", "sim",
-	"systems/artemis", "systems/internal", "systems/kafka", "systems/nats", "systems/nsq", "systems/pestle", "systems/rabbitmq",
+	"systems/internal/artemis", "systems/internal", "systems/internal/kafka", "systems/internal/nats", "systems/internal/nsq", "systems/internal/pestle", "systems/internal/rabbitmq",
 	"workload/antithesis", "workload/client", "workload/driver",
 }
 

@@ -12,9 +12,9 @@ import (
 
 	"pestle/campaign/result"
 	"pestle/faults"
+	"pestle/internal/form/formtest"
 	"pestle/reports"
 	"pestle/scenarios"
-	"pestle/scenarios/form/formtest"
 )
 
 // The tables of docs/reference/json-fields.md come from the types that Pestle encodes, and

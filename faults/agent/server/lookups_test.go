@@ -12,7 +12,7 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 
 	"pestle/faults/agent"
-	"pestle/faults/agent/rules"
+	"pestle/faults/internal/rules"
 )
 
 // nameServer returns each query with its own name appended.

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/faults/agent"
-	"pestle/faults/agent/rules"
-	"pestle/faults/agent/sockets"
+	"pestle/faults/internal/rules"
+	"pestle/faults/internal/sockets"
 )
 
 // probe checks which of the kernel features that the agent uses are available.

@@ -13,9 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/faults/agent"
-	"pestle/faults/agent/nfqueue"
-	"pestle/faults/agent/rules"
-	"pestle/faults/agent/shaper"
+	"pestle/faults/internal/nfqueue"
+	"pestle/faults/internal/rules"
+	"pestle/faults/internal/shaper"
 	"pestle/history/stream"
 )
 

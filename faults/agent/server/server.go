@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/faults/agent"
-	"pestle/faults/agent/rules"
-	"pestle/faults/agent/sockets"
+	"pestle/faults/internal/rules"
+	"pestle/faults/internal/sockets"
 	"pestle/history/random"
 )
 

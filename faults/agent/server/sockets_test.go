@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"pestle/faults/agent/sockets"
+	"pestle/faults/internal/sockets"
 )
 
 // Destroying a connection that closed after it was listed must do nothing. In particular,

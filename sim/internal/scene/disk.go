@@ -9,7 +9,7 @@ import (
 	"pestle/broker/step"
 )
 
-// disk holds a node's journal files, ordered by number. Unlike package sim/disk, it has no
+// disk holds a node's journal files, ordered by number. Unlike package sim/internal/disk, it has no
 // latencies and no random outcomes, and its contents are immutable, which makes it cheap to save.
 type disk []file
 

@@ -9,7 +9,7 @@ import (
 	"pestle/broker/step"
 	"pestle/checker"
 	"pestle/history/queue"
-	"pestle/sim/chance"
+	"pestle/sim/internal/chance"
 	"pestle/sim/invariant"
 )
 

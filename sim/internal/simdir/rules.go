@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"pestle/broker/step"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
 	"pestle/sim/invariant"
 )
 

@@ -26,7 +26,7 @@ import (
 	"pestle/broker/core"
 	"pestle/broker/step"
 	"pestle/history/random"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
 	"pestle/sim/invariant"
 )
 

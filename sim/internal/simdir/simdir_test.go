@@ -8,7 +8,7 @@ import (
 	"pestle/broker/server/datadir"
 	"pestle/broker/step"
 	"pestle/history/random"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
 )
 
 const fileSize = 16 << 10

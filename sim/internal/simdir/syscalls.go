@@ -12,7 +12,7 @@ import (
 	"syscall"
 
 	"pestle/broker/server/datadir"
-	"pestle/sim/disk"
+	"pestle/sim/internal/disk"
 )
 
 const (

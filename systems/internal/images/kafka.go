@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"pestle/systems"
-	"pestle/systems/kafka"
+	"pestle/systems/internal/kafka"
 	"pestle/systems/target"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"pestle/systems"
-	"pestle/systems/nats"
+	"pestle/systems/internal/nats"
 	"pestle/systems/target"
 )
 

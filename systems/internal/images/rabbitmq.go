@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"pestle/systems"
-	"pestle/systems/rabbitmq"
+	"pestle/systems/internal/rabbitmq"
 	"pestle/systems/target"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"pestle/systems"
-	"pestle/systems/redis"
+	"pestle/systems/internal/redis"
 	"pestle/systems/target"
 )
 
