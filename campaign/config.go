@@ -8,7 +8,6 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
-	"pestle/internal/edition"
 	"pestle/internal/worlds"
 	"pestle/run/generator"
 	"pestle/scenarios"
@@ -95,7 +94,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 	onBrokers := slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool { return !f.OnBroker() })
 	c.BrokerFaultKinds = faultKinds(onBrokers)
 	c.PlansCrash = slices.ContainsFunc(onBrokers, func(f faults.Fault) bool { return checker.IsCrash(string(f.Kind)) })
-	c.ProvePromises = plan.Standard != nil && edition.Decode(plan.Standard.Edition).ProvenPromises
+	c.ProvePromises = plan.Standard != nil
 	if system, err := catalog.Open(plan.Target); err == nil { // always succeeds for a parsed plan
 		promises := system.Promises()
 		c.Order, c.Duplication = promises.Order, promises.Duplication

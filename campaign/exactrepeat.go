@@ -15,7 +15,6 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/appnote"
-	"pestle/internal/edition"
 	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/reports"
@@ -70,11 +69,10 @@ func (c clockEvidence) episodeAt(t int64) (found stretch) {
 
 // clockEvidence is what a run's history says about its jumps and its waits.
 type clockEvidence struct {
-	clock       appnote.Clock
-	clockAt     int64 // the time of that note
-	episodes    []episode
-	trustsWaits bool // a failure after an ample wait is not repeated; older plans repeat it
-	queueEmpty  bool // the brokers were known to hold nothing for the service at the end
+	clock      appnote.Clock
+	clockAt    int64 // the time of that note
+	episodes   []episode
+	queueEmpty bool // the brokers were known to hold nothing for the service at the end
 
 	trials       map[string]stretch // by name
 	coarseBefore map[string]int     // by trial, the number of coarse jumps before it
@@ -158,8 +156,8 @@ func (c clockEvidence) mayExplain(p checker.Property, v checker.Violation) bool 
 	case trial.late > 0 && !isKill:
 		return true
 	case p.Class == checker.Liveness:
-		return !c.trustsWaits || !trial.wasAmple()
-	case missing && c.trustsWaits && wait.wasAmple():
+		return !trial.wasAmple()
+	case missing && wait.wasAmple():
 		return false
 	case missing:
 		mayBeQueued := !c.queueEmpty || v.Code == "input-stranded"
@@ -188,7 +186,6 @@ func repeatExactly(ctx context.Context, plan scenarios.Plan, o Options, verdict 
 		return nil, false
 	}
 	evidence := readClockEvidence(o.Dir)
-	evidence.trustsWaits = edition.Decode(plan.Standard.Edition).TrustedWaits
 	trial, onDeadline := evidence.onDeadline(verdict)
 	if !onDeadline {
 		return nil, false

@@ -30,7 +30,7 @@ func TestOnlyAFailureThatRestsOnADeadlineIsRepeated(t *testing.T) {
 	killed := violated(checker.NoRepeatedEffects, checker.Safety, "effect-repeated")
 	killed.Violations[0].Trial = "kill/db"
 	after := func(drain stretch) clockEvidence {
-		return clockEvidence{clock: coarse, episodes: []episode{{0, drain}}, trustsWaits: true}
+		return clockEvidence{clock: coarse, episodes: []episode{{0, drain}}}
 	}
 	for name, test := range map[string]struct {
 		evidence clockEvidence
@@ -53,7 +53,7 @@ func TestOnlyAFailureThatRestsOnADeadlineIsRepeated(t *testing.T) {
 		"a loss after an hour of ticks":   {after(stretch{length: ampleWait, late: 700}), []checker.Property{loss}, true},
 		"a repeat after a kill at a step": {clockEvidence{clock: coarse, trials: map[string]stretch{"kill/db": {late: 9}}}, []checker.Property{killed}, false},
 		"a stall of a punctual hour": {
-			clockEvidence{clock: coarse, trustsWaits: true, trials: map[string]stretch{"outage/db": {length: ampleWait}}}, []checker.Property{stall}, false,
+			clockEvidence{clock: coarse, trials: map[string]stretch{"outage/db": {length: ampleWait}}}, []checker.Property{stall}, false,
 		},
 	} {
 		if _, got := test.evidence.onDeadline(checker.Verdict{Status: checker.Fail, Properties: test.violated}); got != test.want {

@@ -34,14 +34,14 @@ func TestTheSmallestBudgetHasACrashAHoldAndAFailedCallAtEachStep(t *testing.T) {
 	}
 }
 
-func TestTheSmallestBudgetHasTheFaultsOfTheFirstEdition(t *testing.T) {
-	first := serviceModel{steps: storeThenAck, queueStore: "disk"}
-	first.run(t, ofEdition(0))
+func TestTheSmallestBudgetHasTheEssentialFaults(t *testing.T) {
+	essential := strings.Fields("outage/application-queue-1/recent outage/application-queue-1/recent-2 outage/application-queue-1/recent-3 outage/application-queue-1/busy " +
+		"kill/store kill/ack kill-after/store kill-after/ack hold/store hold/ack restart/application/0 restart/application/1 restart/application/2")
 	today := serviceModel{steps: storeThenAck, queueStore: "disk"}
 	plan := latest(scenarios.StandardDeployments)
 	plan.Budget = second
 	today.run(t, plan)
-	if missing := without(first.struck(), today.struck()); len(missing) > 0 {
+	if missing := without(essential, today.struck()); len(missing) > 0 {
 		t.Errorf("%q did not run", missing)
 	}
 }

@@ -148,20 +148,16 @@ func TestFailedCallCountsIfItsErrorPathIsNotReached(t *testing.T) {
 
 func TestWritesOfOneRequestShareFailedCallsAndHolds(t *testing.T) {
 	for name, test := range map[string]struct {
-		edition    int
 		only, want string
 	}{
-		"a new plan": {2, "", "hold/parse kill-after/store kill/parse kill/store late-reply/parse lost-reply/store reset/parse silence/parse"},
-		"a stored plan": {1, "", "hold/parse hold/store kill-after/store kill/parse kill/store late-reply/parse late-reply/store " +
-			"lost-reply/parse lost-reply/store reset/parse reset/store silence/parse silence/store"},
-		"a released name of a call": {2, "reset/store", "reset/store"},
-		"a released name of a hold": {2, "hold/store", "hold/store"},
+		"all faults":         {"", "hold/parse kill-after/store kill/parse kill/store late-reply/parse lost-reply/store reset/parse silence/parse"},
+		"the name of a call": {"reset/store", "reset/store"},
+		"the name of a hold": {"hold/store", "hold/store"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			writes := []string{"parse", "store"}
 			s := serviceModel{steps: writes, request: writes, oneThread: true, calls: &callModel{timeout: second}, clock: allSkipped}
 			plan := callsOnly(test.only)
-			plan.Edition = test.edition
 			plan.Skip = slices.DeleteFunc(plan.Skip, func(part string) bool { return part == scenarios.StandardSteps })
 			s.run(t, plan)
 			names := slices.Compact(slices.Sorted(slices.Values(s.struck())))

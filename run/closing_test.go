@@ -28,12 +28,10 @@ func (s *serviceModel) before(prefix string) []history.Event {
 }
 
 func TestCrashesAtStepsLead(t *testing.T) {
-	for edition, want := range map[int]string{2: "kill/store", 1: "outage/short-idle"} {
-		s := serviceModel{steps: storeThenAck}
-		s.run(t, ofEdition(edition))
-		if got := s.struck()[0]; got != want {
-			t.Errorf("edition %d begins with %s, want %s", edition, got, want)
-		}
+	s := serviceModel{steps: storeThenAck}
+	s.run(t, standard(""))
+	if got := s.struck()[0]; got != "kill/store" {
+		t.Errorf("the run begins with %s", got)
 	}
 }
 

@@ -138,20 +138,18 @@ var noRepeatInCrashes = map[string][]string{"crash": {"no-loss", "no-repeat", "r
 func TestAHoldEndsOnlyWhenItsOnlyConsumerIsBlocked(t *testing.T) {
 	const longHold = 5 * minute
 	for name, test := range map[string]struct {
-		evidence           evidenceModel
-		instances, edition int
-		isShort, repeats   bool
+		evidence         evidenceModel
+		instances        int
+		isShort, repeats bool
 	}{
-		"blocked":                    {evidenceModel{blockedAfter: 20 * second}, 1, 3, true, false},
-		"blocked, in a stored plan":  {evidenceModel{blockedAfter: 20 * second}, 1, 2, false, false},
-		"no evidence":                {evidenceModel{}, 1, 3, false, false},
-		"another thread sweeps late": {evidenceModel{sweepsAfter: 4 * minute}, 1, 3, false, true},
-		"a standby sweeps late":      {evidenceModel{blockedAfter: 20 * second, sweepsAfter: 4 * minute}, 2, 3, false, true},
+		"blocked":                    {evidenceModel{blockedAfter: 20 * second}, 1, true, false},
+		"no evidence":                {evidenceModel{}, 1, false, false},
+		"another thread sweeps late": {evidenceModel{sweepsAfter: 4 * minute}, 1, false, true},
+		"a standby sweeps late":      {evidenceModel{blockedAfter: 20 * second, sweepsAfter: 4 * minute}, 2, false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			plan := withParts("hold/store", scenarios.StandardSteps)
 			plan.Long.Hold = longHold
-			plan.Edition = test.edition
 			s := serviceModel{steps: storeThenAck, clock: allSkipped, instances: test.instances, standby: true, evidence: &test.evidence, promises: noRepeatInCrashes}
 			causes := violatedCauses(s.run(t, plan))
 			if got := s.lengthOf("hold/store"); got < minute != test.isShort {

@@ -37,11 +37,10 @@ func generateService(seed uint64) *serviceModel {
 }
 
 // hiddenFailures returns the trials that fail alone, although their class holds in the whole run.
-func hiddenFailures(t *testing.T, seed uint64, edition int) (names []string) {
+func hiddenFailures(t *testing.T, seed uint64) (names []string) {
 	t.Helper()
 	plan := func(only string) *scenarios.Standard {
 		s := standard(only)
-		s.Edition = edition
 		s.Skip = nil
 		s.Time = scenarios.TimeSkipped
 		s.Long = scenarios.LongWaits{Drain: minute, Recovery: minute}
@@ -66,19 +65,8 @@ func hiddenFailures(t *testing.T, seed uint64, edition int) (names []string) {
 func TestAFaultThatFailsAloneFailsInTheWholeRun(t *testing.T) {
 	testsize.Large(t)
 	for seed := range uint64(generatedServices) {
-		if hidden := hiddenFailures(t, seed, latest().Edition); hidden != nil {
+		if hidden := hiddenFailures(t, seed); hidden != nil {
 			t.Errorf("seed %d: the whole run hides the failures of %q", seed, hidden)
 		}
 	}
-}
-
-// This shows that the generated services can break the property.
-func TestOpenTrialsHideFailures(t *testing.T) {
-	for seed := range uint64(generatedServices) {
-		if hidden := hiddenFailures(t, seed, 1); hidden != nil {
-			t.Logf("seed %d: %q", seed, hidden)
-			return
-		}
-	}
-	t.Error("the edition of release 0.6.0 hid no failure")
 }

@@ -6,21 +6,12 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
-	"pestle/history"
-	"pestle/internal/edition"
 	"pestle/scenarios"
 )
 
 // standard returns the standard faults of a new plan, without the calls.
 func standard(only string) *scenarios.Standard {
-	return &scenarios.Standard{Hold: 6 * second, Outage: 10 * second, Only: only, Edition: edition.Latest, Skip: []string{scenarios.StandardCalls}}
-}
-
-// ofEdition returns the standard faults of a stored plan.
-func ofEdition(number int) *scenarios.Standard {
-	s := standard("")
-	s.Edition = number
-	return s
+	return &scenarios.Standard{Hold: 6 * second, Outage: 10 * second, Only: only, Skip: []string{scenarios.StandardCalls}}
 }
 
 // firstFinding returns the headline of the application's first violation, or why it did not pass.
@@ -62,14 +53,12 @@ func TestStandardFaults(t *testing.T) {
 		"the standby never reconnects":   {serviceModel{steps: storeThenAck, instances: 2, hangs: secondInstance, standby: true}, "instance-stopped-working: instance application-2" + stops},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for _, plan := range []*scenarios.Standard{ofEdition(0), latest()} {
-				s := test.service
-				if got := firstFinding(s.run(t, plan)); got != test.want {
-					t.Errorf("edition %d:\ngot  %q\nwant %q", plan.Edition, got, test.want)
-				}
-				if s.wasted > 0 {
-					t.Errorf("edition %d: %d kills hit an instance during its start", plan.Edition, s.wasted)
-				}
+			s := test.service
+			if got := firstFinding(s.run(t, latest())); got != test.want {
+				t.Errorf("got  %q\nwant %q", got, test.want)
+			}
+			if s.wasted > 0 {
+				t.Errorf("%d kills hit an instance during its start", s.wasted)
 			}
 		})
 	}
@@ -89,7 +78,7 @@ func TestStarvationExcusesAStallOnlyIfHardlyAnyTimeIsLeft(t *testing.T) {
 
 func TestCrashesFollowAnOutageThatNeededARestart(t *testing.T) {
 	s := serviceModel{steps: ackThenStore, givesUpAfter: 1}
-	plan := ofEdition(1)
+	plan := latest()
 	plan.Skip = []string{scenarios.StandardJoins}
 	var failed []string
 	for _, p := range s.run(t, plan).Properties {
@@ -102,16 +91,6 @@ func TestCrashesFollowAnOutageThatNeededARestart(t *testing.T) {
 	}
 	if got := strings.Count(strings.Join(s.struck(), " "), "outage/"); got != 1 {
 		t.Errorf("the service got %d outages, want 1", got)
-	}
-}
-
-func TestAStoredPlanKeepsItsOrder(t *testing.T) {
-	s := serviceModel{steps: storeThenAck}
-	s.run(t, ofEdition(0))
-	const want = "outage/short-idle outage/short-busy outage/long-idle outage/long-busy kill/store kill/ack kill-after/store kill-after/ack hold/store hold/ack " +
-		"restart/application/0 restart/application/1 restart/application/2"
-	if got := strings.Join(s.struck(), " "); got != want {
-		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
@@ -175,22 +154,6 @@ func TestLossCountsOnlyInTheClassesThatPromiseNone(t *testing.T) {
 	}
 	if got := v.Classes[1].NoLoss.Status; got != checker.CellNotPromised {
 		t.Errorf("the losses after a crash are %s", got)
-	}
-}
-
-func TestAStoredPlanWaitsBetweenClassesWithOtherPromises(t *testing.T) {
-	s := serviceModel{steps: ackThenStore, promises: map[string][]string{"crash": {"recovery"}}}
-	s.run(t, ofEdition(0))
-	var order []string
-	for _, e := range s.lines {
-		if e.What == history.NoteAppDrained || e.What == history.NoteAppTrial {
-			order = append(order, e.Pos)
-		}
-	}
-	for _, want := range []string{"outage/long-busy||kill/ack|kill/store", "hold-kill/store||restart/application/0||restart/application/1"} {
-		if got := strings.Join(order, "|"); !strings.Contains(got, want) {
-			t.Errorf("the waits between the classes lack %s: %s", want, got)
-		}
 	}
 }
 

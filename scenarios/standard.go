@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"pestle/faults"
-	"pestle/internal/edition"
 	"pestle/internal/form"
 )
 
@@ -29,8 +28,11 @@ type Standard struct {
 	Time string    `json:"time,omitempty"` // How time passes, such as TimeSkipped; "" is TimeReal.
 	Long LongWaits `json:"long,omitzero"`
 
-	Edition int `json:"edition,omitempty"` // Which set of faults the plan has, so that a stored plan gains none; 0 is the set of release 0.5.0.
+	Edition int `json:"edition,omitempty"` // The set of faults with which the plan was written. A replay always has the latest set.
 }
+
+// Edition is the Standard.Edition of a new plan.
+const Edition = 3
 
 // The parts of the standard faults.
 const (
@@ -69,18 +71,7 @@ func standardParts() []string {
 
 // Has reports whether the standard faults include a part, such as StandardCalls.
 func (s *Standard) Has(part string) bool {
-	return !slices.Contains(s.Skip, part) && s.editionHas(part) && s.hasBasisOf(part)
-}
-
-// editionHas reports whether a part existed when the plan was written.
-func (s *Standard) editionHas(part string) bool {
-	switch part {
-	case StandardCalls, StandardDeployments, StandardJoins, StandardInputs:
-		return edition.Decode(s.Edition).ServiceParts
-	case StandardBacklogs, StandardPoison, StandardRaces:
-		return edition.Decode(s.Edition).SituationParts
-	}
-	return true
+	return !slices.Contains(s.Skip, part) && s.hasBasisOf(part)
 }
 
 // hasBasisOf reports whether the plan has a fault that a part builds on. A scenario that skips the failed
@@ -143,7 +134,7 @@ func (s Scenario) addStandard(p *Plan) {
 	}
 	const shortestHold = 6 * second // Kafka's clients commit every 5 s
 	v := s.file
-	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage"), Budget: v.Number("standard.budget"), Edition: edition.Latest}
+	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage"), Budget: v.Number("standard.budget"), Edition: Edition}
 	if v.Has("standard.hold") {
 		p.Standard.Hold = v.Number("standard.hold")
 	} else if p.RepeatsCount() { // an expired lease causes a repeat
@@ -258,8 +249,8 @@ func (p Plan) validateStandard() error {
 		return fmt.Errorf("standard: hold and outage must be in %d..%d ns, and recover_within in 0..%d ns", millisecond, longestTrial, maxDrain)
 	case s.Budget < 0 || s.Budget > longestTrial:
 		return fmt.Errorf("standard.budget: must be in 0..%d ns", longestTrial)
-	case s.Edition < 0 || s.Edition > edition.Latest:
-		return fmt.Errorf("standard.edition: must be in 0..%d; a newer release of Pestle may have written the plan", edition.Latest)
+	case s.Edition < 0 || s.Edition > Edition:
+		return fmt.Errorf("standard.edition: must be in 0..%d; a newer release of Pestle may have written the plan", Edition)
 	}
 	return errors.Join(s.validateTime(), knownOnce("standard.skip", s.Skip, standardParts()))
 }
@@ -282,13 +273,9 @@ func (p Plan) writeStandard(b *strings.Builder) {
 	if s.Long.Hold > s.Hold {
 		hold += ", or up to " + form.FormatDuration(s.Long.Hold) + " until its input is delivered again"
 	}
-	peerOutages := ""
-	if edition.Decode(s.Edition).PeerOutages {
-		peerOutages = "; it and every other peer get short and long outages"
-	}
 	for _, part := range [][2]string{
 		{StandardOutages, "the brokers are away for 1s and for " + form.FormatDuration(max(s.Outage, s.Long.Outage)) + ", while the application is idle and while it is busy"},
-		{StandardStores, "each store gets a " + string(p.StoreCrash()) + " after an effect, and under load" + peerOutages},
+		{StandardStores, "each store gets a " + string(p.StoreCrash()) + " after an effect, and under load; it and every other peer get short and long outages"},
 		{StandardCalls, "each call for an input fails: its connection is reset or goes silent, or its reply is lost, late or an error"},
 		{StandardSteps, "at each write for an input: a kill before it and after it, a kill of its child process, and a hold of " + hold},
 		{StandardDeployments, "each program is stopped under steady load and at each step"},

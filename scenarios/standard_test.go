@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"slices"
 	"strings"
 	"testing"
 )
@@ -41,25 +40,6 @@ func TestStandardMistakes(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("with %s: got %v, want %q", test.replacement, err, test.want)
 		}
-	}
-}
-
-func TestAStoredPlanGainsNoPart(t *testing.T) {
-	s, err := Parse("s.yaml", []byte(standardScenario), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := Expand(s, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.Standard.Edition = 0
-	parts := slices.DeleteFunc(standardParts(), func(part string) bool { return !p.Standard.Has(part) })
-	if got := strings.Join(parts, " "); got != "outages stores steps restarts" {
-		t.Errorf("the parts are %s", got)
-	}
-	if slices.ContainsFunc(Cast(p), func(p Process) bool { return p.Spare }) {
-		t.Error("the plan has a spare instance")
 	}
 }
 

@@ -189,6 +189,10 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	if f.only != "" && plan.Standard != nil { // the saved run may have had a single fault itself
 		plan.Standard.Only = f.only
 	}
+	if plan.Standard != nil && plan.Standard.Edition < scenarios.Edition {
+		fmt.Fprintln(cmd.ErrOrStderr(), "note: an older release wrote this run. The replay has today's standard faults, whose order and waits may differ.")
+		plan.Standard.Edition = scenarios.Edition
+	}
 	if f.realTime && recorded.VM == nil {
 		plan = plan.WithTime(scenarios.TimeReal)
 	}

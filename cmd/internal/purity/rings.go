@@ -53,7 +53,6 @@ var Pestle = Rings{
 	{Path: "pestle/history"},
 	{Path: "pestle/history/queue"},
 	{Path: "pestle/internal/appnote"},
-	{Path: "pestle/internal/edition"},
 	{Path: "pestle/internal/filepoint"},
 	{Path: "pestle/internal/gap"},
 	{Path: "pestle/internal/ondisk/marks"},

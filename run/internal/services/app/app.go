@@ -19,7 +19,6 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/internal/edition"
 	"pestle/run"
 	"pestle/run/internal/services/effects"
 	"pestle/run/internal/services/inputs"
@@ -65,7 +64,6 @@ type Options struct {
 type App struct {
 	Options
 	spec    *scenarios.Application
-	has     edition.Switches
 	site    systems.Site
 	effects []scenarios.Effect
 
@@ -94,9 +92,6 @@ func Open(interrupt, background context.Context, o Options) (*App, error) {
 	a := &App{
 		Options: o, spec: o.Plan.Workload.Application, site: o.Cluster.Site(), effects: o.Plan.Effects(),
 		interrupt: interrupt, background: background, starting: map[string]context.CancelFunc{},
-	}
-	if o.Plan.Standard != nil {
-		a.has = edition.Decode(o.Plan.Standard.Edition)
 	}
 	a.reading.ledger = effects.NewLedger(o.Plan, o.Inputs, a.note)
 	a.reading.links = map[link]bool{}

@@ -93,7 +93,7 @@ func (a *App) allowCoarse(allowed bool) {
 
 // leeway returns which timers may be more than a second late.
 func (a *App) leeway() runclock.Leeway {
-	if !a.clock.coarse || !a.has.LateTicks {
+	if !a.clock.coarse {
 		return runclock.NoLeeway
 	}
 	return runclock.LateTicks

@@ -33,7 +33,7 @@ func (a *App) listDeadLetters() (ids []string, where string, err error) {
 // try the input again.
 func (a *App) watchDeadLetters() {
 	forbidden := slices.ContainsFunc(appnote.Classes(), func(c appnote.Class) bool { return a.Plan.Promises(c, appnote.NoDeadLetter) })
-	if a.has.DeadLetterWatch && !forbidden {
+	if a.Plan.Standard != nil && !forbidden {
 		a.reading.watch = deadLetterWatch{began: time.Now(), due: time.Now().Add(firstSearchAfter)}
 	}
 }

@@ -31,9 +31,6 @@ func (bi *badInputs) badInputTrials() []*trial {
 	}
 	empty := bi.alone("input/empty", "an empty input", workload.Empty, workload.Blank)
 	damaged := bi.alone("input/damaged", "a damaged input", workload.Damaged, workload.Damaged)
-	if !bi.has.ClosedTrials {
-		return []*trial{empty, damaged}
-	}
 	list := []*trial{damaged}
 	if bi.plan.Standard.Has(scenarios.StandardBacklogs) && len(bi.fleet.workers()) > 0 {
 		list = append(list, bi.inBacklog())
@@ -69,7 +66,7 @@ func (t *trial) followAttempts(w *watch) task {
 // seesDrops reports whether a message that has left the brokers' backlog is gone. A queue that the service has
 // declared may pass it on to a queue for retries.
 func (b *bench) seesDrops() bool {
-	return b.has.EarlyEnds && !b.plan.Workload.Application.OwnInputs() && !b.plan.Target.Adopted && !b.plan.Target.Existing()
+	return !b.plan.Workload.Application.OwnInputs() && !b.plan.Target.Adopted && !b.plan.Target.Existing()
 }
 
 // untilDropped returns the task that lasts until the watch is over, or until nothing can bring the malformed

@@ -3,7 +3,6 @@ package trials
 import (
 	"pestle/history/random"
 	"pestle/internal/appnote"
-	"pestle/internal/edition"
 	"pestle/run/internal/services/inputs"
 	"pestle/scenarios"
 )
@@ -12,7 +11,6 @@ import (
 type bench struct {
 	world  World
 	plan   scenarios.Plan
-	has    edition.Switches
 	inputs *inputs.Record
 	steps  stepList
 
@@ -26,9 +24,6 @@ type bench struct {
 
 func newBench(plan scenarios.Plan, record *inputs.Record, w World) *bench {
 	b := &bench{world: w, plan: plan, inputs: record}
-	if plan.Standard != nil {
-		b.has = edition.Decode(plan.Standard.Edition)
-	}
 	b.fleet = newFleet(b)
 	b.traffic = &traffic{bench: b}
 	b.tracer = newTracer(b)

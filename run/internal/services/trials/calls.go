@@ -161,7 +161,7 @@ func (t *trial) briefly() task {
 func (t *trial) untilLate() task {
 	h := t.beginHold(t.steps[t.step-1])
 	h.long = t.longestDelay()
-	h.goesOn = t.has.LateReplyGoesOn
+	h.goesOn = true
 	tooLate := func() bool {
 		return t.tracer.restored() || h.redelivered() || t.world.Reached(h.began+h.usual) && h.over()
 	}

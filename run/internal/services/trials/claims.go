@@ -190,7 +190,7 @@ func (c *claim) noteNeedForInputs() {
 func (c *claim) noteMissing() {
 	missing := slices.DeleteFunc(undone(c.late), func(in *inputs.Input) bool { return in.HandledAt > c.endedAt })
 	wasInterrupted := !c.inFull && !c.wait.cut
-	if len(missing) == 0 || wasInterrupted || !c.has.ClosedTrials {
+	if len(missing) == 0 || wasInterrupted {
 		return
 	}
 	if !c.inFull {

@@ -80,7 +80,7 @@ func (c *crashes) killChild(s step) *trial {
 				t.struck()
 			}
 			return c.tracer.childKilled
-		}), t.awaitParent())
+		}))
 	})
 }
 
@@ -92,7 +92,7 @@ func (c *crashes) restartTrials() (list []*trial) {
 		stop := c.underLoad(service, 0, faults.Stop, steps)
 		stop.needless = func() bool { return standard.Has(scenarios.StandardDeployments) }
 		list = append(list, stop)
-		if len(steps) > 0 && c.has.QuietCrash && c.longWaits().Drain > 0 {
+		if len(steps) > 0 && c.longWaits().Drain > 0 {
 			list = append(list, c.quietCrash(steps[0]))
 		}
 		for n := 1; n <= timedKillsWithoutSteps; n++ {
@@ -126,11 +126,11 @@ func (c *crashes) underLoad(service string, n int, kind faults.Kind, steps []ste
 }
 
 // quietCrash returns the crash that shows whether a service takes up abandoned work without having other
-// work. If the trials are closed, each crash at a step shows that.
+// work. Each crash at a step shows that.
 func (c *crashes) quietCrash(s step) *trial {
 	t := c.atStep(appnote.Crash, s, appnote.QuietKill, "a crash"+of(s.service)+" on a quiet queue", func(t *trial) task {
 		return inOrder(c.sleep(headStart), t.killHeld())
 	})
-	t.needless = func() bool { return c.has.ClosedTrials && c.plan.Standard.Has(scenarios.StandardSteps) }
+	t.needless = func() bool { return c.plan.Standard.Has(scenarios.StandardSteps) }
 	return t
 }

@@ -23,9 +23,6 @@ func (s *schedule) ending(t *trial, earlierExits int) task {
 		}
 		s.recovery.class = t.class // a crash that was not reached leaves only its failed call
 		c := s.claims.open(t)
-		if !s.has.ClosedTrials {
-			return inOrder(s.leaveOpen(c), crashLoop)
-		}
 		return inOrder(
 			s.recovery.awaitProcesses(),
 			c.await(),
@@ -44,9 +41,6 @@ func (s *schedule) ending(t *trial, earlierExits int) task {
 
 // closeWarmUp returns the task that keeps the first trial from being blamed for earlier inputs.
 func (s *schedule) closeWarmUp() task {
-	if !s.has.ClosedTrials {
-		return inOrder()
-	}
 	return inOrder(s.awaitRest(s.claims.open(s.newTrial("", "", ""))), s.closeInvariant(), s.note(appnote.Closed{}))
 }
 
@@ -88,7 +82,7 @@ func (s *schedule) goOnAfterStall(c *claim) task {
 // Many services never reconnect, and that must not hide what their crashes lose.
 func (s *schedule) crashesMayFollow() bool {
 	hasCrashes := slices.ContainsFunc(s.upcoming, func(t *trial) bool { return !t.troublesPeers })
-	return hasCrashes && s.has.CrashesAfterStall && s.plan.Standard.Only == "" && troublesPeers(s.recovery.class)
+	return hasCrashes && s.plan.Standard.Only == "" && troublesPeers(s.recovery.class)
 }
 
 // peersMayFollow is like crashesMayFollow for a stall after a fault on an instance, which must not hide what
@@ -96,5 +90,5 @@ func (s *schedule) crashesMayFollow() bool {
 func (s *schedule) peersMayFollow() bool {
 	wasOnInstance := s.recovery.class == appnote.Deployment || s.recovery.class == appnote.Crash
 	hasPeers := slices.ContainsFunc(s.upcoming, func(t *trial) bool { return t.troublesPeers })
-	return wasOnInstance && hasPeers && s.has.ClosedTrials && s.plan.Standard.Only == ""
+	return wasOnInstance && hasPeers && s.plan.Standard.Only == ""
 }

@@ -15,7 +15,7 @@ const stoppedBacklog = 3
 // noteSecondLosses remembers the inputs whose trial has waited only briefly, because an earlier trial of its
 // class has broken the promise not to lose one.
 func (c *claim) noteSecondLosses(list []*inputs.Input) {
-	if !c.has.EarlyEnds || !c.traffic.runFailed || !c.plan.Promises(c.trial.class, appnote.NoLoss) {
+	if !c.traffic.runFailed || !c.plan.Promises(c.trial.class, appnote.NoLoss) {
 		return
 	}
 	for _, in := range list {
@@ -41,7 +41,7 @@ func (r *recovery) isDownForGood() bool {
 
 // hasFailedByStalling reports whether the latest check of the whole application has broken a promise.
 func (r *recovery) hasFailedByStalling() bool {
-	return r.has.EarlyEnds && r.stalledAfter > 0 && r.traffic.runFailed && r.plan.Promises(r.class, appnote.Recovery)
+	return r.stalledAfter > 0 && r.traffic.runFailed && r.plan.Promises(r.class, appnote.Recovery)
 }
 
 // checkAfterRestart returns the task that checks the instances again after a stall. If that stall has failed the

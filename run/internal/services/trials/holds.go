@@ -11,15 +11,8 @@ import (
 
 // holdTrials returns the holds before each request.
 func (c *crashes) holdTrials() (list []*trial) {
-	var steps []step
 	for _, request := range c.tracer.requests() {
-		steps = append(steps, request[0])
-	}
-	if !c.has.ClosedTrials {
-		return c.drawnHolds(steps)
-	}
-	for _, s := range steps {
-		killed, resumed := c.holds(s)
+		killed, resumed := c.holds(request[0])
 		list = append(list, killed, resumed)
 	}
 	return list
@@ -71,7 +64,7 @@ func (t *trial) beginHold(s step) *hold {
 		h.long = min(h.long, lease)
 	}
 	held := t.fleet.instance(t.hit.Instance)
-	h.isAlone = t.has.EarlyEnds && h.long > h.usual && held != nil && len(t.fleet.rivals(held)) == 0
+	h.isAlone = h.long > h.usual && held != nil && len(t.fleet.rivals(held)) == 0
 	if h.input != nil {
 		h.handlers = h.fleet.countHandlers(h.input, s.service)
 	}
@@ -86,10 +79,7 @@ func (h *hold) feed() task {
 	if !h.world.Skips() {
 		return h.traffic.feeding(h.sleep(h.usual))
 	}
-	busy := h.usual
-	if h.has.ClosedTrials { // later inputs would show nothing new, and keep the jumps short
-		busy = min(busy, commitTime)
-	}
+	busy := min(h.usual, commitTime)                   // later inputs would show nothing new, and keep the jumps short
 	interval := max(firstInterval, h.traffic.handling) // the effects are not read meanwhile, so they cannot set the pace
 	return inOrder(h.traffic.pacing(interval, h.sleep(busy)), h.quietly(h.sleep(h.usual-busy)))
 }

@@ -55,7 +55,7 @@ func (l stepList) markTransaction() {
 // requests groups the steps that share their failed calls and holds. standard.only may name a fault at
 // any step.
 func (tc *tracer) requests() (list [][]step) {
-	merges := tc.has.MergedCalls && tc.plan.Standard.Only == ""
+	merges := tc.plan.Standard.Only == ""
 	latest := map[string]int{} // by service, the index of its latest request
 	for _, s := range tc.steps {
 		if merges && s.sameCall && s.medium != appnote.HTTPRequest {

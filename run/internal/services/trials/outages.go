@@ -58,7 +58,7 @@ func (o *outages) outage(name string, away absence, length int64, busy bool) *tr
 		before, state = t.getBusy(o.steps), "busy"
 		during = o.traffic.feeding
 	}
-	if busy && length == untilLong && o.has.PacedRetries && o.plan.Workload.Application.OwnInputs() {
+	if busy && length == untilLong && o.plan.Workload.Application.OwnInputs() {
 		during = o.traffic.feedingWhileAccepted
 	}
 	lasting := func(length int64) string {
@@ -118,7 +118,7 @@ func (o *outages) storeTrials() (list []*trial) {
 		}
 	}
 	for _, peer := range o.tracer.peers {
-		if o.has.PeerOutages && !slices.Contains(crashed, peer) {
+		if !slices.Contains(crashed, peer) {
 			list = append(list, o.cutsOf(peer)...)
 		}
 	}
@@ -142,11 +142,8 @@ func (o *outages) crashesOf(store *instance) (list []*trial) {
 	prefix := store.name + "/"
 	crash := o.byFault(store.service, o.plan.StoreCrash(), store.name)
 	list = append(list, o.outage(prefix+"busy", crash, shortOutage, true))
-	if o.has.PeerOutages {
-		shortIdle, _, longIdle, longBusy := o.usualOutages(prefix, crash, o.byFault(store.service, faults.Stop, store.name))
-		list = slices.Concat(list, []*trial{shortIdle, longIdle.optionalIf(true), longBusy}, o.crashWithWaitingWork(prefix, crash))
-	}
-	return list
+	shortIdle, _, longIdle, longBusy := o.usualOutages(prefix, crash, o.byFault(store.service, faults.Stop, store.name))
+	return slices.Concat(list, []*trial{shortIdle, longIdle.optionalIf(true), longBusy}, o.crashWithWaitingWork(prefix, crash))
 }
 
 // crashWithWaitingWork returns the trial that crashes a peer while accepted inputs wait for paused
@@ -154,7 +151,7 @@ func (o *outages) crashesOf(store *instance) (list []*trial) {
 // trial if the only instances are those that accept the inputs.
 func (o *outages) crashWithWaitingWork(prefix string, crash absence) []*trial {
 	workers := o.fleet.workers()
-	if !o.has.WaitingWork || len(workers) == 0 {
+	if len(workers) == 0 {
 		return nil
 	}
 	t := o.newTrial(appnote.Outage, "outage/"+prefix+"waiting", "an outage of "+crash.whose+" ("+crash.how+") while inputs wait for the application")

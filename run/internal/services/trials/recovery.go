@@ -134,7 +134,7 @@ func (r *recovery) shareOut() task {
 			rivals = max(rivals, len(r.fleet.rivals(in)))
 		}
 	}
-	if !r.has.SharedCheck || !seesInputs || rivals == 0 {
+	if !seesInputs || rivals == 0 {
 		return inOrder()
 	}
 	all := r.inputs.Sent + rivals

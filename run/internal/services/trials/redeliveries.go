@@ -55,7 +55,7 @@ func (c *claim) untilBacklogIsGone() task {
 	lastExit := c.fleet.allExits + exitsOfLoop
 	surveys := repeat(func(int) task {
 		outlook := c.traffic.outlook
-		isGone := outlook.Backlog <= c.backlog && (outlook.BacklogKnown || !c.has.EarlyEnds)
+		isGone := outlook.Backlog <= c.backlog && outlook.BacklogKnown
 		if isGone || c.fleet.allExits >= lastExit {
 			return nil
 		}
@@ -84,9 +84,6 @@ func (c *claim) outlastKnownLease() task {
 
 // untilVacant returns the task that lasts until a wait is over, or the brokers' data has no finished input in a queue.
 func (c *claim) untilVacant(isOver task) task {
-	if !c.has.EarlyEnds {
-		return isOver
-	}
 	const longestPause = 30 * second
 	pause := second
 	return repeat(func(int) task {
@@ -101,15 +98,9 @@ func (c *claim) untilVacant(isOver task) task {
 
 // separate returns the task that comes between two trials of the given classes. before is "" for the first trial.
 func (s *schedule) separate(before, next appnote.Class) task {
-	if next == appnote.BadInput {
+	differs := before != "" && s.plan.Promises(before, appnote.NoRepeat) != s.plan.Promises(next, appnote.NoRepeat)
+	if !differs || next == appnote.BadInput {
 		return inOrder()
 	}
-	commit := inOrder()
-	if before != "" && s.plan.Promises(before, appnote.NoRepeat) != s.plan.Promises(next, appnote.NoRepeat) {
-		commit = s.quietly(s.sleep(commitTime))
-	}
-	if s.has.ClosedTrials {
-		return commit
-	}
-	return s.drainBetween(before, next, commit)
+	return s.quietly(s.sleep(commitTime))
 }

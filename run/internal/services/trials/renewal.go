@@ -62,7 +62,7 @@ func (n *renewal) begin() {
 
 // needsRepeat is called when a trial is over. It reports whether the trial must be repeated on fresh instances.
 func (n *renewal) needsRepeat(t *trial) bool {
-	if !t.troublesPeers || !n.has.ClosedTrials {
+	if !t.troublesPeers {
 		return false
 	}
 	for _, in := range n.fleet.instances {

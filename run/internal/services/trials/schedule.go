@@ -61,9 +61,6 @@ func (s *schedule) list() []*trial {
 		part(scenarios.StandardRaces, r.delayedRaces),
 		part(scenarios.StandardPoison, p.poisonTrials),
 	)
-	if !s.has.ClosedTrials {
-		return slices.Concat(onPeers, onInstances)
-	}
 	return slices.Concat(onInstances, s.renewal.requested(), onPeers)
 }
 

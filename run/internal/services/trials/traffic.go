@@ -62,7 +62,7 @@ func (tr *traffic) assess() task {
 
 // assessFailure returns the task that brings traffic.runFailed up to date.
 func (tr *traffic) assessFailure() task {
-	if !tr.has.EarlyEnds || tr.runFailed {
+	if tr.plan.Standard == nil || tr.runFailed {
 		return inOrder()
 	}
 	return tr.assess()
@@ -151,7 +151,7 @@ func (tr *traffic) pacing(interval int64, t task) task {
 // shortestInterval returns the least time for which an effect is awaited before the next input. In a
 // check, an input that is sent during the listing of the previous one would cost a further listing.
 func (tr *traffic) shortestInterval() int64 {
-	if tr.checking && tr.has.SharedCheck && tr.world.Skips() {
+	if tr.checking && tr.world.Skips() {
 		return 2 * tr.handling
 	}
 	return tr.handling

@@ -10,7 +10,7 @@ import (
 
 // testViewsOn has the views tested on a held input, if that must still be in its queue.
 func (b *bench) testViewsOn(in *inputs.Input) {
-	if b.has.EarlyEnds && in.Accepted && in.EffectAt == 0 && !b.inputs.HasSomeEffects(in.ID) {
+	if in.Accepted && in.EffectAt == 0 && !b.inputs.HasSomeEffects(in.ID) {
 		b.world.Do(Command{Kind: TestViews, Name: in.ID})
 	}
 }
