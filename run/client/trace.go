@@ -3,7 +3,7 @@ package client
 import (
 	"context"
 
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // Trace runs a command as an instance of a service, and reports its reads and writes to the

@@ -7,7 +7,7 @@ import (
 	"pestle/checker"
 	"pestle/history/stream"
 	"pestle/internal/runclock"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // This file adapts the driver to a clock that skips idle time.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"pestle/internal/testport"
+	"pestle/internal/tracer"
 	"pestle/run/driver"
-	"pestle/run/internal/tracer"
 	"pestle/scenarios"
 	"pestle/systems/target"
 )

@@ -13,8 +13,8 @@ import (
 	"pestle/internal/processgroup"
 	"pestle/internal/runclock"
 	"pestle/internal/rundir"
+	"pestle/internal/tracer"
 	"pestle/run/driver"
-	"pestle/run/internal/tracer"
 	"pestle/scenarios"
 	"pestle/systems"
 )

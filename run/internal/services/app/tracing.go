@@ -11,9 +11,9 @@ import (
 
 	"pestle/internal/appnote"
 	"pestle/internal/runclock"
+	"pestle/internal/tracer"
 	"pestle/run/internal/services/steps"
 	"pestle/run/internal/services/trials"
-	"pestle/run/internal/tracer"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/workload"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // shapes is a set of messages for each place.

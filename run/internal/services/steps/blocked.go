@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // This file records what the other threads of an instance do while one is held.

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // life is one start of an instance. Lives are compared by address.

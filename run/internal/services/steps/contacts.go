@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // Contacts sums up with whom each service has exchanged data since BeginSample, in the order of

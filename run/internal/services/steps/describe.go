@@ -8,7 +8,7 @@ import (
 	"regexp"
 
 	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // describe fills in the Step of each pattern. A key counts only the steps of its own kind, so

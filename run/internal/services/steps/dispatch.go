@@ -2,7 +2,7 @@ package steps
 
 import (
 	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // dispatch handles one event of an instance.

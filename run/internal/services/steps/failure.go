@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // This file finds the steps of an error path: the writes that an instance makes only after a failed call.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // This file makes the calls of instances fail.

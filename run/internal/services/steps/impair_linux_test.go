@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // runCaller makes a request for each input, stores the input, and prints how each of the two went.

@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // maxOrders limits the orders that are queued for a launcher. Each thread waits for one at most.

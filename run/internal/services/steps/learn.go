@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // maxWrites limits the writes of one instance to one place that are learned from a sample.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // This file counts the attempts at a malformed input, as the reads that carry it.

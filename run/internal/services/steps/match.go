@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // A service's bytes change when it restarts or prepares a statement. The matcher therefore asks

@@ -3,7 +3,7 @@ package steps
 import (
 	"slices"
 
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // The grades of likeness between a write and a step. Shared words add up to 100 to similar.

@@ -3,7 +3,7 @@ package steps
 import (
 	"testing"
 
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 func TestAStepContinuesAnotherOnlyIfOneThreadAlwaysMakesBoth(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // Brokers are missing from these tables, because the run names its own.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // This file makes one call fail for each attempt at one input.

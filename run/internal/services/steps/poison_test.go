@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // failedCalls returns the number of calls that the instances have been ordered to fail since the last call.

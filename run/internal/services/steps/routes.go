@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"pestle/internal/failed"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // This file records how inputs reach a service, so that neither a queue with a name such as

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // TestMain lets the test binary stand in for pestle and for the services.

@@ -10,8 +10,8 @@ import (
 
 	"pestle/internal/appnote"
 	"pestle/internal/failed"
+	"pestle/internal/tracer"
 	"pestle/run/internal/services/setaside"
-	"pestle/run/internal/tracer"
 )
 
 // This file notices signs that a service puts an input into a dead-letter queue or a list of failed jobs.

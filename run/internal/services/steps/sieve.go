@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // write is a call that may be a step.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"pestle/internal/appnote"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 var orderID = regexp.MustCompile(`order-\d+`)

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"sync"
 
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // maxSampleCalls bounds the memory of a sample that is never ended.

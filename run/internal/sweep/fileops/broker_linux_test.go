@@ -17,7 +17,7 @@ import (
 
 	"pestle/internal/durability"
 	"pestle/internal/rundir"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 	"pestle/systems"
 )
 

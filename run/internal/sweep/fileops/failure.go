@@ -4,7 +4,7 @@ import (
 	"syscall"
 
 	"pestle/internal/filepoint"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 )
 
 // Failure is a fault that begins at one call. It is not safe for concurrent use.

@@ -22,7 +22,7 @@ import (
 
 	"pestle/internal/filepoint"
 	"pestle/internal/rundir"
-	"pestle/run/internal/tracer"
+	"pestle/internal/tracer"
 	"pestle/systems"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/run/internal/tracer/internal/tracee"
-	"pestle/run/internal/tracer/internal/wake"
+	"pestle/internal/tracer/internal/tracee"
+	"pestle/internal/tracer/internal/wake"
 )
 
 // This file makes a service's calls fail.

@@ -9,9 +9,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"pestle/run/internal/tracer/internal/seccomp"
-	"pestle/run/internal/tracer/internal/timekeeper"
-	"pestle/run/internal/tracer/internal/wake"
+	"pestle/internal/tracer/internal/seccomp"
+	"pestle/internal/tracer/internal/timekeeper"
+	"pestle/internal/tracer/internal/wake"
 )
 
 func clockRules() []seccomp.Rule    { return timekeeper.Rules() }

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/run/internal/tracer/internal/tracee"
+	"pestle/internal/tracer/internal/tracee"
 )
 
 // This file follows the traced threads and processes, and reaches their memory and descriptors.

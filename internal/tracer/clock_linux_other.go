@@ -6,8 +6,8 @@ import (
 	"errors"
 	"runtime"
 
-	"pestle/run/internal/tracer/internal/seccomp"
-	"pestle/run/internal/tracer/internal/wake"
+	"pestle/internal/tracer/internal/seccomp"
+	"pestle/internal/tracer/internal/wake"
 )
 
 func clockRules() []seccomp.Rule    { return nil }

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/internal/filepoint"
-	"pestle/run/internal/tracer/internal/tracee"
-	"pestle/run/internal/tracer/internal/wake"
+	"pestle/internal/tracer/internal/tracee"
+	"pestle/internal/tracer/internal/wake"
 )
 
 // maxBacklog limits the bytes of events that wait for the harness. A thread whose change exceeds

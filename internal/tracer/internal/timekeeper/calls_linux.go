@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/internal/runclock"
-	"pestle/run/internal/tracer/internal/seccomp"
+	"pestle/internal/tracer/internal/seccomp"
 )
 
 // This file lists the system calls at which a thread stops for the clock.

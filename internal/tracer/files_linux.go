@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/internal/filepoint"
-	"pestle/run/internal/tracer/internal/seccomp"
+	"pestle/internal/tracer/internal/seccomp"
 )
 
 // This file reports the operations of a broker on the files of its data directory.

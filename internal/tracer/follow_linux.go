@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/internal/runclock"
-	"pestle/run/internal/tracer/internal/timekeeper"
-	"pestle/run/internal/tracer/internal/wake"
+	"pestle/internal/tracer/internal/timekeeper"
+	"pestle/internal/tracer/internal/wake"
 )
 
 // stopsInARow is the number of stops after which timers and sockets get their turn.

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/run/internal/tracer/internal/seccomp"
+	"pestle/internal/tracer/internal/seccomp"
 )
 
 // This file ends the system calls that wait with a time limit.

@@ -11,7 +11,7 @@ import (
 	"io"
 	"slices"
 
-	"pestle/run/internal/tracer/internal/wake"
+	"pestle/internal/tracer/internal/wake"
 )
 
 // This file lets several tracers share a clock.

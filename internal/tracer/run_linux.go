@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/internal/runclock"
-	"pestle/run/internal/tracer/internal/seccomp"
-	"pestle/run/internal/tracer/internal/wake"
+	"pestle/internal/tracer/internal/seccomp"
+	"pestle/internal/tracer/internal/wake"
 )
 
 // gateVariable marks the copy of the launcher that becomes the program, and holds the descriptor

@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/internal/tracer/internal/tracee"
 	"pestle/internal/vdsopatch"
-	"pestle/run/internal/tracer/internal/tracee"
 )
 
 // This file makes the clocks that a process reads show the run's time.

@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/run/internal/tracer/internal/tracee"
-	"pestle/run/internal/tracer/internal/wake"
+	"pestle/internal/tracer/internal/tracee"
+	"pestle/internal/tracer/internal/wake"
 )
 
 // action is the kernel's struct sigaction. Its zero value is the default action.

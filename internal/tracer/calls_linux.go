@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/run/internal/tracer/internal/seccomp"
+	"pestle/internal/tracer/internal/seccomp"
 )
 
 type arguments = [6]uint64

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/internal/runclock"
-	"pestle/run/internal/tracer/internal/tracee"
-	"pestle/run/internal/tracer/internal/wake"
+	"pestle/internal/tracer/internal/tracee"
+	"pestle/internal/tracer/internal/wake"
 )
 
 // This file decides when and how far the clock jumps.

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/internal/runclock"
-	"pestle/run/internal/tracer/internal/wake"
+	"pestle/internal/tracer/internal/wake"
 )
 
 // All times are in ns.

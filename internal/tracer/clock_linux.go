@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/run/internal/tracer/internal/timekeeper"
+	"pestle/internal/tracer/internal/timekeeper"
 )
 
 // clock is the time of a tracer's programs. See timekeeper.Keeper for its methods.
