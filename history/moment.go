@@ -38,3 +38,6 @@ const (
 	MomentNetwork      MomentCode = "network"
 	MomentDisk         MomentCode = "disk"
 )
+
+// Locate returns the message, the channel, the position and the time of the event.
+func (e *Event) Locate() (id, channel, pos string, t int64) { return e.ID, e.Channel, e.Pos, e.T }

@@ -2,11 +2,7 @@
 // violations, excuses and the margins of time. It holds only plain data.
 package finding
 
-import (
-	"fmt"
-
-	"pestle/history"
-)
+import "fmt"
 
 // Violation has the fields of checker.Violation, which documents them. Either converts to the other.
 type Violation struct {
@@ -18,10 +14,17 @@ type Violation struct {
 	FaultClass              string
 }
 
+// Event is a line of the history.
+type Event interface {
+	// Locate returns the message, the channel, the position and the time of the event.
+	Locate() (id, channel, pos string, t int64)
+}
+
 // New returns a violation that the event e proves. The code names its cause. The text and args are
 // formatted as by fmt.Sprintf to give its Detail.
-func New[Code ~string](e *history.Event, code Code, text string, args ...any) Violation {
-	return Violation{ID: e.ID, Channel: e.Channel, Pos: e.Pos, T: e.T, Code: string(code), Detail: fmt.Sprintf(text, args...)}
+func New[Code ~string](e Event, code Code, text string, args ...any) Violation {
+	id, channel, pos, t := e.Locate()
+	return Violation{ID: id, Channel: channel, Pos: pos, T: t, Code: string(code), Detail: fmt.Sprintf(text, args...)}
 }
 
 // Excuse is a set of the checker's causes of excuses. 0 is the empty set.
