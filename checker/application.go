@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/checker/internal/finding"
 	"pestle/checker/internal/services"
+	"pestle/internal/finding"
 )
 
 // This file connects the checks of a service to the properties and the excuses.

@@ -3,8 +3,8 @@ package checker
 import (
 	"slices"
 
-	"pestle/checker/internal/finding"
 	"pestle/history"
+	"pestle/internal/finding"
 )
 
 // This file answers what a harness asks while its run is in progress: which violations are certain,

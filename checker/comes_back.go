@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/checker/internal/finding"
 	"pestle/history"
+	"pestle/internal/finding"
 )
 
 // ComesBack is the name (slug) of the property comes-back.

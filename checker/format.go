@@ -3,7 +3,7 @@ package checker
 import (
 	"fmt"
 
-	"pestle/checker/internal/phrase"
+	"pestle/internal/phrase"
 )
 
 // emptyHistory is the reason why a property is inconclusive for a history without events.

@@ -1,8 +1,8 @@
 package checker
 
 import (
-	"pestle/checker/internal/finding"
 	"pestle/checker/internal/oldtopics"
+	"pestle/internal/finding"
 )
 
 // This file connects the checks of the side topics of release 0.3.0 to the properties and the excuses.

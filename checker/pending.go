@@ -1,6 +1,6 @@
 package checker
 
-import "pestle/checker/internal/finding"
+import "pestle/internal/finding"
 
 // The margins of time, which package finding explains.
 const (

@@ -3,8 +3,8 @@ package checker
 import (
 	"slices"
 
-	"pestle/checker/internal/finding"
 	"pestle/history"
+	"pestle/internal/finding"
 	"pestle/internal/runnote"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/checker/internal/finding"
 	"pestle/checker/internal/services"
 	"pestle/history"
+	"pestle/internal/finding"
 	"pestle/internal/gap"
 )
 

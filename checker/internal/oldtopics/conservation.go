@@ -3,10 +3,10 @@ package oldtopics
 import (
 	"slices"
 
-	"pestle/checker/internal/finding"
 	"pestle/checker/internal/model"
-	"pestle/checker/internal/phrase"
 	"pestle/history"
+	"pestle/internal/finding"
+	"pestle/internal/phrase"
 	"pestle/internal/runnote"
 )
 

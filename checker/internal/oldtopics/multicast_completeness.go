@@ -1,9 +1,9 @@
 package oldtopics
 
 import (
-	"pestle/checker/internal/finding"
 	"pestle/checker/internal/model"
 	"pestle/history"
+	"pestle/internal/finding"
 )
 
 // multicastCompleteness checks that a message goes to exactly the channels that existed when

@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
-	"pestle/checker/internal/finding"
 	"pestle/checker/internal/model"
 	"pestle/history"
+	"pestle/internal/finding"
 	"pestle/internal/runnote"
 )
 

@@ -3,9 +3,9 @@ package oldtopics
 import (
 	"math"
 
-	"pestle/checker/internal/finding"
 	"pestle/checker/internal/model"
 	"pestle/history"
+	"pestle/internal/finding"
 )
 
 // oneOwner checks that each partition of an ordered channel has one consumer at a time.

@@ -1,9 +1,9 @@
 package oldtopics
 
 import (
-	"pestle/checker/internal/finding"
 	"pestle/checker/internal/model"
 	"pestle/history"
+	"pestle/internal/finding"
 )
 
 // orderByKey checks that all messages with one key are in one partition, and that an ordered

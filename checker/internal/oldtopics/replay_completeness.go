@@ -1,10 +1,10 @@
 package oldtopics
 
 import (
-	"pestle/checker/internal/finding"
 	"pestle/checker/internal/model"
-	"pestle/checker/internal/phrase"
 	"pestle/history"
+	"pestle/internal/finding"
+	"pestle/internal/phrase"
 	"pestle/internal/runnote"
 )
 

@@ -1,6 +1,6 @@
 package oldtopics
 
-import "pestle/checker/internal/finding"
+import "pestle/internal/finding"
 
 // Property is one of the properties of side topics.
 type Property int

@@ -1,6 +1,6 @@
 package oldtopics
 
-import "pestle/checker/internal/finding"
+import "pestle/internal/finding"
 
 // Run answers the checks' questions about the rest of the history. Times are in ns.
 type Run interface {

@@ -1,9 +1,9 @@
 package oldtopics
 
 import (
-	"pestle/checker/internal/finding"
 	"pestle/checker/internal/model"
 	"pestle/history"
+	"pestle/internal/finding"
 )
 
 // staysGone checks that a delayed message that was cancelled or deleted before it was due is

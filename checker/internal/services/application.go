@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/checker/internal/phrase"
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/appnote"
+	"pestle/internal/phrase"
 )
 
 // application is what the history says about an application under test: its promises, its

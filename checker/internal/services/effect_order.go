@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"pestle/checker/internal/finding"
 	"pestle/history"
+	"pestle/internal/finding"
 )
 
 // CauseEffectOvertaken is the code of the cause of effect-order.

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"pestle/checker/internal/finding"
-	"pestle/checker/internal/phrase"
 	"pestle/internal/appnote"
+	"pestle/internal/finding"
+	"pestle/internal/phrase"
 )
 
 // The codes of the causes of application-invariant.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"math"
 
-	"pestle/checker/internal/finding"
-	"pestle/checker/internal/phrase"
 	"pestle/internal/appnote"
+	"pestle/internal/finding"
+	"pestle/internal/phrase"
 )
 
 // The codes of the causes of no-lost-effects.

@@ -3,8 +3,8 @@ package services
 import (
 	"fmt"
 
-	"pestle/checker/internal/finding"
 	"pestle/history"
+	"pestle/internal/finding"
 )
 
 // The codes of the causes of no-phantom-effects.

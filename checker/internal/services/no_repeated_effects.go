@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/checker/internal/finding"
-	"pestle/checker/internal/phrase"
 	"pestle/history"
 	"pestle/internal/appnote"
+	"pestle/internal/finding"
+	"pestle/internal/phrase"
 )
 
 // CauseEffectRepeated is the code of the cause of no-repeated-effects.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/checker/internal/finding"
 	"pestle/internal/appnote"
+	"pestle/internal/finding"
 )
 
 // The codes of the causes of application-progress.

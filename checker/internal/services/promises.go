@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/checker/internal/finding"
 	"pestle/history"
 	"pestle/internal/appnote"
+	"pestle/internal/finding"
 )
 
 // This file weighs an anomaly of an application against what it promises for each class of faults.

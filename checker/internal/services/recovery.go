@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"pestle/checker/internal/finding"
-	"pestle/checker/internal/phrase"
 	"pestle/internal/appnote"
+	"pestle/internal/finding"
+	"pestle/internal/phrase"
 )
 
 // This file judges the checks in which the harness waits for an application, or for one instance

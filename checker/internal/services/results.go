@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"pestle/checker/internal/finding"
 	"pestle/internal/appnote"
+	"pestle/internal/finding"
 )
 
 // Result is the result of one property, before the plan decides whether it is required.

@@ -1,6 +1,6 @@
 package services
 
-import "pestle/checker/internal/finding"
+import "pestle/internal/finding"
 
 // This file lists all that the checks need from the checker. Times are in ns.
 

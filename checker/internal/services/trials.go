@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/checker/internal/finding"
-	"pestle/checker/internal/phrase"
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/appnote"
+	"pestle/internal/finding"
+	"pestle/internal/phrase"
 )
 
 // This file finds the fault that explains what happened to an input of an application.
