@@ -6,7 +6,7 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/services/trials"
+	"pestle/services/trials"
 )
 
 // storeModel makes the first effect of a serviceModel disappear at the first kill, and return later.

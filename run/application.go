@@ -7,8 +7,8 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/services/inputs"
 	"pestle/scenarios"
+	"pestle/services/inputs"
 )
 
 // This file supervises an application under test. The application says nothing about itself,

@@ -6,8 +6,8 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/services/inputs"
 	"pestle/scenarios"
+	"pestle/services/inputs"
 )
 
 func TestTheWarmUpWaitsForEachEffect(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
+	"pestle/services/trials"
 )
 
 // callModel says how a serviceModel handles a failure of the call that is its step "store".

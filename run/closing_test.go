@@ -8,8 +8,8 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/services/inputs"
 	"pestle/scenarios"
+	"pestle/services/inputs"
 )
 
 const modelDrain = 3 * minute

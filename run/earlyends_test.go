@@ -9,8 +9,8 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/testsize"
-	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
+	"pestle/services/trials"
 )
 
 // evidenceModel says what the host of a serviceModel can see beside the effects.

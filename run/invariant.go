@@ -1,6 +1,6 @@
 package run
 
-import "pestle/run/internal/services/trials"
+import "pestle/services/trials"
 
 // This file checks application.invariant outside the trials, which check it themselves.
 

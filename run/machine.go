@@ -8,9 +8,9 @@ import (
 	"pestle/history/random"
 	"pestle/internal/gap"
 	"pestle/internal/runnote"
-	"pestle/run/internal/services/inputs"
-	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
+	"pestle/services/inputs"
+	"pestle/services/trials"
 	"pestle/workload"
 )
 

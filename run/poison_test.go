@@ -7,8 +7,8 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
+	"pestle/services/trials"
 )
 
 // retryModel says how a serviceModel handles an input whose step "store" keeps failing.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"pestle/history"
-	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
+	"pestle/services/trials"
 	"pestle/workload"
 )
 

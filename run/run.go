@@ -26,8 +26,8 @@ package run
 import (
 	"pestle/faults"
 	"pestle/history"
-	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
+	"pestle/services/trials"
 	"pestle/systems/target"
 )
 

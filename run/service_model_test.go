@@ -10,8 +10,8 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/services/trials"
 	"pestle/scenarios"
+	"pestle/services/trials"
 )
 
 // serviceModel is a host in virtual time, with one broker and an application. Each instance

@@ -6,7 +6,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run/internal/services/trials"
+	"pestle/services/trials"
 )
 
 // This file connects the machine to package trials, which injects faults into an application

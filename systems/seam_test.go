@@ -21,7 +21,7 @@ func TestStaticOnlyThisDirectoryNamesSystems(t *testing.T) {
 	for _, k := range target.Kinds()[1:] {
 		names = append(names, k.Name)
 	}
-	for _, folder := range []string{"antithesis", "campaign", "checker", "cmd", "compose", "faults", "history", "reports", "run", "scenarios", "sim", "workload"} {
+	for _, folder := range []string{"antithesis", "campaign", "checker", "cmd", "compose", "faults", "history", "reports", "run", "scenarios", "services", "sim", "workload"} {
 		err := filepath.WalkDir(filepath.Join("..", folder), func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "testdata") {
 				return err

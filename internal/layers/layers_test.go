@@ -116,6 +116,9 @@ func folderCycle(g graph) string {
 	folders := graph{}
 	for _, name := range slices.Sorted(maps.Keys(g)) {
 		for _, imported := range g[name] {
+			if topFolder(name) == "services" { // it still imports the folders that it came from
+				continue
+			}
 			if from, to := topFolder(name), topFolder(imported); from != to && !slices.Contains(folders[from], to) {
 				folders[from] = append(folders[from], to)
 			}

@@ -49,8 +49,8 @@ import (
 	"time"
 
 	"pestle/history/stream"
-	"pestle/run/internal/services/sender"
 	"pestle/scenarios"
+	"pestle/services/sender"
 	"pestle/systems"
 	"pestle/systems/external"
 	"pestle/workload"

@@ -15,8 +15,8 @@ import (
 
 	"pestle/checker"
 	"pestle/internal/setup"
-	"pestle/run/internal/services/sender"
 	"pestle/scenarios"
+	"pestle/services/sender"
 	"pestle/systems"
 	"pestle/systems/catalog"
 	"pestle/systems/external"

@@ -17,8 +17,8 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/run"
-	"pestle/run/internal/services/app"
 	"pestle/scenarios"
+	"pestle/services/app"
 	"pestle/systems"
 )
 

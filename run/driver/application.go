@@ -5,7 +5,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
-	"pestle/run/internal/services/app"
+	"pestle/services/app"
 )
 
 // This file connects the driver to package app, which owns the service under test.

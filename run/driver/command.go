@@ -14,7 +14,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/rundir"
-	"pestle/run/internal/services/app"
+	"pestle/services/app"
 	"pestle/systems"
 )
 

@@ -32,9 +32,9 @@ import (
 	"pestle/run"
 	"pestle/run/client"
 	"pestle/run/internal/brokers/generatordriver"
-	"pestle/run/internal/services/app"
 	"pestle/run/quiet"
 	"pestle/scenarios"
+	"pestle/services/app"
 	"pestle/systems"
 	"pestle/systems/catalog"
 )

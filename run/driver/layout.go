@@ -9,9 +9,9 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/rundir"
-	"pestle/run/internal/services/app"
 	"pestle/run/quiet"
 	"pestle/scenarios"
+	"pestle/services/app"
 	"pestle/systems"
 	"pestle/systems/catalog"
 )

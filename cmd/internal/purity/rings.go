@@ -62,9 +62,9 @@ var Pestle = Rings{
 	{Path: "pestle/run/generator"},
 	{Path: "pestle/internal/worlds"},
 	{Path: "pestle/run"},
-	{Path: "pestle/run/internal/services/inputs"},
+	{Path: "pestle/services/inputs"},
 	{Path: "pestle/run/internal/brokers/messages"},
-	{Path: "pestle/run/internal/services/trials"},
+	{Path: "pestle/services/trials"},
 	{Path: "pestle/scenarios", Drivers: []string{"load.go", "load_mix.go"}},
 	{Path: "pestle/internal/form", Drivers: []string{"expand.go", "repair.go", "source.go", "yaml.go"}},
 	{Path: "pestle/sim", Drivers: []string{"run.go"}}, // run.go replaces crypto/rand.Reader during a run; see pestle/sim/internal/chance

@@ -1,0 +1,125 @@
+// Package trials injects faults into an application according to what it does, not by the clock.
+// A trial is one fault together with the inputs that meet it. It is closed before the next one begins.
+// The package runs the trials of "faults: standard". With a list of faults, it delays those on the
+// application until their targets work.
+//
+// It learns everything from the history, acts through a World, and judges nothing: its notes
+// are the checker's evidence.
+//
+//	r := trials.New(plan, record, world)
+//	r.Observe(event) // for each line of the history, after the record of inputs has seen it
+//	r.RunStandard()
+//	for r.Busy() {
+//		r.Advance() // after each event, and at the times that were passed to World.Reached
+//	}
+//
+//det:ring0
+package trials
+
+import (
+	"pestle/history"
+	"pestle/scenarios"
+	"pestle/services/inputs"
+)
+
+const (
+	millisecond = int64(1_000_000)
+	second      = 1000 * millisecond
+)
+
+// Runner runs the trials of one run.
+type Runner struct {
+	*bench
+	schedule *schedule
+	task     task // the work in progress, or nil
+}
+
+// New returns the Runner for a plan with an application.
+func New(plan scenarios.Plan, record *inputs.Record, w World) *Runner {
+	b := newBench(plan, record, w)
+	return &Runner{bench: b, schedule: newSchedule(b)}
+}
+
+// Busy reports whether work is in progress. r may be nil.
+func (r *Runner) Busy() bool { return r != nil && r.task != nil }
+
+// Disturbs reports whether the work in progress may inject a fault at any moment. r may be nil.
+func (r *Runner) Disturbs() bool { return r.Busy() && !r.schedule.resting }
+
+// Advance continues the work in progress.
+func (r *Runner) Advance() {
+	if r.Busy() && r.task() {
+		r.task = nil
+	}
+}
+
+// Observe takes in a line of the history.
+func (r *Runner) Observe(e *history.Event) {
+	note := e.AppNote()
+	r.fleet.observe(e, note)
+	r.traffic.observe(note)
+	r.tracer.observe(note)
+	r.tracer.observeCalls(note)
+	r.recovery.observe(e, note)
+	r.schedule.invariant.observe(note)
+}
+
+// WarmUp sends inputs until the given function reports true.
+func (r *Runner) WarmUp(warm func() bool) {
+	if r.plan.Compose != nil {
+		r.task = r.traffic.oneByOne(warm)
+		return
+	}
+	rest := do(func() { r.traffic.send(int(r.plan.Phases.WarmUpAcks) - r.inputs.Sent) })
+	works := func() bool { return warm() || r.inputs.Done > 0 }
+	r.task = inOrder(r.traffic.feeding(works), decide(func() task {
+		if int(r.plan.Phases.WarmUpAcks) <= r.inputs.Sent {
+			return nil
+		}
+		return inOrder(rest, r.within(second, warm))
+	}), r.traffic.feeding(warm))
+}
+
+// RunStandard makes the Runner busy with all trials apart from the malformed inputs.
+func (r *Runner) RunStandard() {
+	// An instance that is still starting would miss the first fault.
+	started := r.traffic.feeding(r.within(shareWithin+r.fleet.startup, r.fleet.hasStarted))
+	r.task = inOrder(started, r.tracer.learn(), r.schedule.runFaults())
+}
+
+// HasBadInputs reports whether trials with malformed inputs are still to come. r may be nil.
+func (r *Runner) HasBadInputs() bool { return r != nil && r.schedule.hasBadInputs() }
+
+// RunBadInputs makes the Runner busy with the malformed inputs. Call it when the effects have settled.
+func (r *Runner) RunBadInputs() { r.task = r.schedule.runBadInputs() }
+
+// Current describes the trial in progress, or returns "". r may be nil.
+func (r *Runner) Current() string {
+	if !r.Busy() || r.schedule.current == nil {
+		return ""
+	}
+	return r.schedule.current.what
+}
+
+// Left returns the number of trials that are expected to follow the current one. r may be nil.
+func (r *Runner) Left() int {
+	if r == nil {
+		return 0
+	}
+	return r.schedule.countLeft()
+}
+
+// DefersRestarts reports whether an instance that has exited stays down for now. A supervisor backs
+// off in a long outage too, and a service that is restarted all the time would never sleep. r may be nil.
+func (r *Runner) DefersRestarts() bool { return r != nil && r.fleet.backingOff }
+
+// BeginDrain returns the function that reports whether the wait for a missing effect is over. Call
+// that function only once the usual wait is.
+func (r *Runner) BeginDrain() (over func() bool) {
+	wait := r.beginDrain()
+	r.announced = announcement{wait, func() string { return describeAwaited(r.inputs.Awaited()) }}
+	return func() bool { return r.schedule.claims.hasWaitedEnough() || r.recovery.isDownForGood() || wait.over() }
+}
+
+// EndDrain says that the wait of BeginDrain is over.
+func (r *Runner) EndDrain() { r.endAnnouncement() }
