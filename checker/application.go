@@ -4,27 +4,27 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/checker/internal/services"
 	"pestle/internal/finding"
+	"pestle/services/check"
 )
 
 // This file connects the checks of a service to the properties and the excuses.
 
 // application holds those checks and the state of their deadlines.
 type application struct {
-	checks    *services.Checks
+	checks    *check.Checks
 	deadlines serviceDeadlines
 }
 
 func (a *application) start(r *run) {
-	cfg := services.Config{
+	cfg := check.Config{
 		Recovery:            r.cfg.Recovery,
 		MsgTimeout:          r.cfg.MsgTimeout,
 		HasConsumers:        len(r.cfg.Streams) > 0,
 		HiddenRetries:       r.cfg.HiddenRetries,
 		KeepsOrder:          r.cfg.Order != OrderNone,
 		ReordersAfterFaults: r.cfg.Order == OrderUndisturbed,
-		Causes: services.Causes{
+		Causes: check.Causes{
 			Gone:           finding.Excuse(gone),
 			Redelivery:     finding.Excuse(causesRedelivery),
 			Backlog:        finding.Excuse(backlog),
@@ -35,25 +35,25 @@ func (a *application) start(r *run) {
 		},
 	}
 	a.deadlines.run = r
-	a.checks = services.New(cfg, serviceRun{r}, &a.deadlines)
+	a.checks = check.New(cfg, serviceRun{r}, &a.deadlines)
 }
 
 // applicationRows returns the properties of a service.
 func (c *Checker) applicationRows() []propertyRow {
-	row := func(result func(*services.Checks) services.Result, d declaration) propertyRow {
+	row := func(result func(*check.Checks) check.Result, d declaration) propertyRow {
 		return propertyRow{&c.run, func() rawResult { return c.applicationResult(result(c.application.checks)) }, d}
 	}
 	return []propertyRow{
-		row((*services.Checks).LostEffects, declareNoLostEffects()),
-		row((*services.Checks).RepeatedEffects, declareNoRepeatedEffects()),
-		row((*services.Checks).PhantomEffects, declareNoPhantomEffects()),
-		row((*services.Checks).EffectOrder, declareEffectOrder()),
+		row((*check.Checks).LostEffects, declareNoLostEffects()),
+		row((*check.Checks).RepeatedEffects, declareNoRepeatedEffects()),
+		row((*check.Checks).PhantomEffects, declareNoPhantomEffects()),
+		row((*check.Checks).EffectOrder, declareEffectOrder()),
 		{&c.run, c.applicationProgress, declareApplicationProgress()},
-		row((*services.Checks).Invariant, declareApplicationInvariant()),
+		row((*check.Checks).Invariant, declareApplicationInvariant()),
 	}
 }
 
-func (c *Checker) applicationResult(r services.Result) rawResult {
+func (c *Checker) applicationResult(r check.Result) rawResult {
 	j := rawResult{exposure: r.Exposure, checked: r.Checked, missing: r.Missing, uncheckable: r.Uncheckable, anomalies: r.Anomalies}
 	j.findings.doubt = r.Doubt
 	for _, v := range r.Violations {
@@ -82,13 +82,13 @@ func (c *Checker) applicationProgress() rawResult {
 }
 
 // IsCrashLoop reports whether the violation is about a process of an application that keeps exiting.
-func (v Violation) IsCrashLoop() bool { return strings.Contains(v.Headline, services.InCrashLoop) }
+func (v Violation) IsCrashLoop() bool { return strings.Contains(v.Headline, check.InCrashLoop) }
 
-// serviceRun implements services.Run.
+// serviceRun implements check.Run.
 type serviceRun struct{ run *run }
 
-func (s serviceRun) State() services.State {
-	return services.State{
+func (s serviceRun) State() check.State {
+	return check.State{
 		Now:            s.run.now,
 		LostLines:      s.run.lostLines > 0,
 		Faulted:        s.run.faults.effective > 0,
@@ -98,9 +98,9 @@ func (s serviceRun) State() services.State {
 	}
 }
 
-func (s serviceRun) RecentFaults() (list []services.Fault) {
+func (s serviceRun) RecentFaults() (list []check.Fault) {
 	for _, f := range s.run.faults.recent {
-		list = append(list, services.Fault{Kind: f.kind, Target: f.target, Began: f.began})
+		list = append(list, check.Fault{Kind: f.kind, Target: f.target, Began: f.began})
 	}
 	return list
 }
@@ -120,14 +120,14 @@ func (serviceRun) Partition(pos string) string { return partitionOf(pos) }
 
 func (s serviceRun) At(t int64) string { return s.run.at(t) }
 
-// serviceDeadlines implements services.Deadlines.
+// serviceDeadlines implements check.Deadlines.
 type serviceDeadlines struct {
 	run       *run
 	instances scope    // The excuses of the service's instances.
 	found     findings // The missed and the extended deadlines of MetAt.
 }
 
-func (s *serviceDeadlines) deadline(d services.Deadline) deadline {
+func (s *serviceDeadlines) deadline(d check.Deadline) deadline {
 	return deadline{from: d.From, allowed: d.Allowed, slack: d.Slack, on: &s.instances, ignores: slowStart.when(d.IgnoresSlowStart)}
 }
 
@@ -135,9 +135,9 @@ func (s *serviceDeadlines) Starved(from, to int64) { s.instances.grant(cpuStarve
 
 func (s *serviceDeadlines) SetCoarseJumps(coarse bool) { s.instances.coarseJumps = coarse }
 
-func (s *serviceDeadlines) Timeout(from int64) services.Deadline {
+func (s *serviceDeadlines) Timeout(from int64) check.Deadline {
 	d := s.run.timeout(from, &s.instances)
-	return services.Deadline{From: d.from, Allowed: d.allowed, IgnoresSlowStart: d.ignores&slowStart != 0}
+	return check.Deadline{From: d.from, Allowed: d.allowed, IgnoresSlowStart: d.ignores&slowStart != 0}
 }
 
 func (s *serviceDeadlines) BrokersSlack(from int64) int64 {
@@ -146,11 +146,11 @@ func (s *serviceDeadlines) BrokersSlack(from int64) int64 {
 	return due - d.plain()
 }
 
-func (s *serviceDeadlines) Passed(d services.Deadline, t int64) bool {
+func (s *serviceDeadlines) Passed(d check.Deadline, t int64) bool {
 	return s.run.passed(s.deadline(d), t)
 }
 
-func (s *serviceDeadlines) MetAt(d services.Deadline, t int64, violation func(due int64) finding.Violation) {
+func (s *serviceDeadlines) MetAt(d check.Deadline, t int64, violation func(due int64) finding.Violation) {
 	s.run.metAt(&s.found, s.deadline(d), t, func(due int64) Violation { return Violation(violation(due)) })
 }
 

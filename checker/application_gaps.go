@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/checker/internal/services"
+	"pestle/services/check"
 )
 
 // This file keeps a run from passing if one of its application's promises lacks evidence.
@@ -20,8 +20,8 @@ const (
 // too. Unless all is set, only a hidden repeat counts. In a failed run, a cell without a known reason is
 // left alone, because the violation may be that reason. The invariant's cells always count, or a waiver for
 // one breach would cover the faults that it has hidden.
-func markGaps(v *Verdict, classes []services.ClassEvidence, all, failed bool) {
-	mark := func(c *Cell, class services.ClassEvidence, slug string) {
+func markGaps(v *Verdict, classes []check.ClassEvidence, all, failed bool) {
+	mark := func(c *Cell, class check.ClassEvidence, slug string) {
 		gap, why := gapOf(class, slug)
 		applies := gap == GapRepeatsHidden || slug == ApplicationInvariant || all && (gap != GapUnproven || !failed)
 		if !c.Promised || c.Status != CellInconclusive || !applies {
@@ -47,7 +47,7 @@ func markGaps(v *Verdict, classes []services.ClassEvidence, all, failed bool) {
 }
 
 // gapOf returns the gap that leaves a property open for a class, and a clause about it.
-func gapOf(e services.ClassEvidence, slug string) (gap, why string) {
+func gapOf(e check.ClassEvidence, slug string) (gap, why string) {
 	switch {
 	case slug == NoRepeatedEffects && e.RepeatsHidden != "":
 		return GapRepeatsHidden, strings.TrimSuffix(e.RepeatsHidden, ".")

@@ -1,6 +1,6 @@
 package checker
 
-import "pestle/checker/internal/services"
+import "pestle/services/check"
 
 // ApplicationInvariant is the name (slug) of the property application-invariant.
 const ApplicationInvariant = "application-invariant"
@@ -15,8 +15,8 @@ func declareApplicationInvariant() declaration {
 			Headline:   "The application's invariant is broken",
 		},
 		causes: []Cause{
-			{ApplicationInvariant, services.CauseInvariantBroken, "6a47cda3", nil, "invariant broken"},
-			{ApplicationInvariant, services.CauseInvariantNeverHeld, "04f9ca8e", nil, "invariant broken before any fault"},
+			{ApplicationInvariant, check.CauseInvariantBroken, "6a47cda3", nil, "invariant broken"},
+			{ApplicationInvariant, check.CauseInvariantNeverHeld, "04f9ca8e", nil, "invariant broken before any fault"},
 		},
 		counters: []Counter{
 			{ApplicationInvariant, "invariant-checks", "", "checks of the invariant", "check of the invariant"},

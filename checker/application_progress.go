@@ -1,6 +1,6 @@
 package checker
 
-import "pestle/checker/internal/services"
+import "pestle/services/check"
 
 // ApplicationProgress is the name (slug) of the property application-progress.
 const ApplicationProgress = "application-progress"
@@ -15,11 +15,11 @@ func declareApplicationProgress() declaration {
 			Headline:   "The application stopped working although no fault was active",
 		},
 		causes: []Cause{
-			{ApplicationProgress, services.CauseNoEffectInWindow, "7fb4797b", nil, "no new effect within the recovery bound while no fault was active"},
-			{ApplicationProgress, services.CauseStoppedWorking, "f0cc505b", nil, "application had no more effects although inputs were waiting"},
-			{ApplicationProgress, services.CauseInstanceStopped, "be0517d9", nil, "one instance stopped working while others went on"},
-			{ApplicationProgress, services.CauseHung, "61f1bb4d", nil, "application waited on a silent connection until it was reset"},
-			{ApplicationProgress, services.CauseNeedsInputs, "ac089c85", nil, "application took up interrupted work only when further inputs came"},
+			{ApplicationProgress, check.CauseNoEffectInWindow, "7fb4797b", nil, "no new effect within the recovery bound while no fault was active"},
+			{ApplicationProgress, check.CauseStoppedWorking, "f0cc505b", nil, "application had no more effects although inputs were waiting"},
+			{ApplicationProgress, check.CauseInstanceStopped, "be0517d9", nil, "one instance stopped working while others went on"},
+			{ApplicationProgress, check.CauseHung, "61f1bb4d", nil, "application waited on a silent connection until it was reset"},
+			{ApplicationProgress, check.CauseNeedsInputs, "ac089c85", nil, "application took up interrupted work only when further inputs came"},
 		},
 		counters: []Counter{
 			{ApplicationProgress, "quiet-windows", "", "quiet windows with effects after a fault", "quiet window with effects after a fault"},

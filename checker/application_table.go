@@ -3,8 +3,8 @@ package checker
 import (
 	"slices"
 
-	"pestle/checker/internal/services"
 	"pestle/internal/appnote"
+	"pestle/services/check"
 )
 
 // This file builds the table of an application's verdict: what became of each promise under each class of faults.
@@ -53,7 +53,7 @@ type Tolerated struct {
 }
 
 // classResults returns the table of an application's verdict, or nil without an application.
-func classResults(classes []services.ClassEvidence, anomalies []services.Anomaly) (table []ClassResult) {
+func classResults(classes []check.ClassEvidence, anomalies []check.Anomaly) (table []ClassResult) {
 	for _, e := range classes {
 		cell := func(promise appnote.Promise, conclusive bool) Cell {
 			c := Cell{Status: CellHeld, Promised: slices.Contains(e.Promises, string(promise)), Faults: e.Faults, LeftOut: e.LeftOut}
@@ -92,7 +92,7 @@ func classResults(classes []services.ClassEvidence, anomalies []services.Anomaly
 }
 
 // with returns the cell after the anomalies that concern it.
-func (c Cell) with(anomalies []services.Anomaly, class appnote.Class, promise appnote.Promise) Cell {
+func (c Cell) with(anomalies []check.Anomaly, class appnote.Class, promise appnote.Promise) Cell {
 	for _, x := range anomalies {
 		suspected := x.Class == class || slices.Contains(x.OtherClasses, class)
 		switch {
@@ -112,7 +112,7 @@ func (c Cell) with(anomalies []services.Anomaly, class appnote.Class, promise ap
 }
 
 // tolerated sums up the anomalies that were not promised, by class and promise.
-func tolerated(anomalies []services.Anomaly) (list []Tolerated) {
+func tolerated(anomalies []check.Anomaly) (list []Tolerated) {
 	for _, x := range anomalies {
 		if x.Promised || x.Uncertain {
 			continue

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/checker/internal/services"
+	"pestle/services/check"
 )
 
 // trialRun has a crash that meets input 2, and a deployment that meets input 4. Inputs 3 and 5 show the
@@ -103,7 +103,7 @@ func stallIn(name string) []string {
 	return edits
 }
 
-var crashLoop = slices.Repeat([]string{"+ 9000 h app-exited target=application-1 text=exit,1:,bad,JSON"}, services.FailedStarts)
+var crashLoop = slices.Repeat([]string{"+ 9000 h app-exited target=application-1 text=exit,1:,bad,JSON"}, check.FailedStarts)
 
 func TestPromisesByClass(t *testing.T) {
 	var (
@@ -172,7 +172,7 @@ func TestPromisesByClass(t *testing.T) {
 		{"the same without a wait for it", "inconclusive crash/loss=inconclusive bad-input/loss=inconclusive bad-input/recovery=violated-not-promised",
 			slices.Concat(usualPromises, lostInCrash, stallIn("input/empty"), crashLoop)},
 		{"a crash loop that began before its trial", "fail application-stopped-working@ bad-input/loss=inconclusive bad-input/recovery=inconclusive",
-			slices.Concat(usualPromises, stallIn("input/empty"), crashLoop, slices.Repeat([]string{"+ 4000 h app-exited target=application-1"}, services.FailedStarts))},
+			slices.Concat(usualPromises, stallIn("input/empty"), crashLoop, slices.Repeat([]string{"+ 4000 h app-exited target=application-1"}, check.FailedStarts))},
 		{"an effect of a malformed input", "pass bad-input/recovery=inconclusive", []string{"+ 5000 h app-trial pos=input/empty", "+ 5100 h app-struck pos=input/empty", "+ 5200 h app-effect text=NULL"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -236,7 +236,7 @@ func TestListedFaultsHaveClasses(t *testing.T) {
 
 func TestFingerprintWithoutAClassCoversEveryClass(t *testing.T) {
 	const released = "4363f891"
-	plain := IdentifyCause(NoLostEffects, services.CauseNoEffect, "")
+	plain := IdentifyCause(NoLostEffects, check.CauseNoEffect, "")
 	crash, outage := plain.After("crash").Fingerprint, plain.After("outage").Fingerprint
 	for _, c := range []struct {
 		named, found string

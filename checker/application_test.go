@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/checker/internal/services"
 	"pestle/history"
+	"pestle/services/check"
 )
 
 var ofApplications = []string{NoLostEffects, NoRepeatedEffects, NoPhantomEffects, EffectOrder, ApplicationProgress}
@@ -77,7 +77,7 @@ func TestApplicationProperties(t *testing.T) {
 		restart = []string{"+ 910 h fault kill broker-1 effective 2", "+ 920 h fault kill broker-1 ended 2", "+ 930 h ready broker-1"}
 		// The harness waits from 3 s to 19.1 s for the effect of input 8.
 		exits = func(target string) []string {
-			return append(slices.Repeat([]string{"+ 4000 h app-exited target=" + target}, services.FailedStarts), "- 19000 h app-read defer=50",
+			return append(slices.Repeat([]string{"+ 4000 h app-exited target=" + target}, check.FailedStarts), "- 19000 h app-read defer=50",
 				"+ 2700 h app-trial pos=outage/application-db-1/recent", "+ 2800 h app-struck pos=outage/application-db-1/recent")
 		}
 		stall = func(target string) []string {

@@ -3,7 +3,7 @@ package checker
 import (
 	"slices"
 
-	"pestle/checker/internal/services"
+	"pestle/services/check"
 )
 
 // This file lists the suspicions that a run has neither confirmed nor cleared.
@@ -18,7 +18,7 @@ type Undecided struct {
 }
 
 // undecided returns the first suspicion for each fault and promise.
-func undecided(anomalies []services.Anomaly) (list []Undecided) {
+func undecided(anomalies []check.Anomaly) (list []Undecided) {
 	for _, x := range anomalies {
 		u := Undecided{Trial: x.Trial, Class: string(x.Class), Promise: string(x.Promise), Promised: x.Promised, Text: x.Seen}
 		isAlike := func(o Undecided) bool { return o.Trial == u.Trial && o.Class == u.Class && o.Promise == u.Promise }

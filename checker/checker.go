@@ -35,9 +35,9 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/checker/internal/services"
 	"pestle/history"
 	"pestle/internal/gap"
+	"pestle/services/check"
 )
 
 // Checker checks one history. Create it with New.
@@ -218,7 +218,7 @@ func (c *Checker) checkEvent(e *history.Event) error {
 // checker, so more events may follow. Equal histories give equal verdicts.
 func (c *Checker) Verdict() Verdict {
 	v := Verdict{Claims: c.claims.result(&c.cfg)}
-	var anomalies []services.Anomaly
+	var anomalies []check.Anomaly
 	for _, p := range c.properties() {
 		j := p.evaluate()
 		j.findings = c.fileFault.blame(j.findings)

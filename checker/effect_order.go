@@ -1,6 +1,6 @@
 package checker
 
-import "pestle/checker/internal/services"
+import "pestle/services/check"
 
 // EffectOrder is the name (slug) of the property effect-order.
 const EffectOrder = "effect-order"
@@ -15,7 +15,7 @@ func declareEffectOrder() declaration {
 			Headline:   "Input {id} had its effect after a later input with the same key",
 		},
 		causes: []Cause{
-			{EffectOrder, services.CauseEffectOvertaken, "e8368f41", nil, "effect came after that of a later input with the same key"},
+			{EffectOrder, check.CauseEffectOvertaken, "e8368f41", nil, "effect came after that of a later input with the same key"},
 		},
 		counters: []Counter{
 			{EffectOrder, "pairs-checked", "", "pairs of inputs with one key checked", "pair of inputs with one key checked"},

@@ -1,6 +1,6 @@
 package checker
 
-import "pestle/checker/internal/services"
+import "pestle/services/check"
 
 // NoLostEffects is the name (slug) of the property no-lost-effects.
 const NoLostEffects = "no-lost-effects"
@@ -15,10 +15,10 @@ func declareNoLostEffects() declaration {
 			Headline:   "Input {id} was accepted, but it has no effect",
 		},
 		causes: []Cause{
-			{NoLostEffects, services.CauseNoEffect, "4363f891", nil, "acked input never had an effect"},
-			{NoLostEffects, services.CauseEffectGone, "f9856845", nil, "effect of an acked input disappeared from the store"},
-			{NoLostEffects, services.CauseStranded, "3d076fe5", nil, "acked input stays in the broker, and no instance takes it"},
-			{NoLostEffects, services.CauseSetAside, "4798cd5a", nil, "acked input ended in a dead-letter queue or a list of failed jobs"},
+			{NoLostEffects, check.CauseNoEffect, "4363f891", nil, "acked input never had an effect"},
+			{NoLostEffects, check.CauseEffectGone, "f9856845", nil, "effect of an acked input disappeared from the store"},
+			{NoLostEffects, check.CauseStranded, "3d076fe5", nil, "acked input stays in the broker, and no instance takes it"},
+			{NoLostEffects, check.CauseSetAside, "4798cd5a", nil, "acked input ended in a dead-letter queue or a list of failed jobs"},
 		},
 		counters: []Counter{
 			{NoLostEffects, "inputs-with-effect", "", "acked inputs had their effect", "acked input had its effect"},

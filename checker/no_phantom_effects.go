@@ -1,6 +1,6 @@
 package checker
 
-import "pestle/checker/internal/services"
+import "pestle/services/check"
 
 // NoPhantomEffects is the name (slug) of the property no-phantom-effects.
 const NoPhantomEffects = "no-phantom-effects"
@@ -15,8 +15,8 @@ func declareNoPhantomEffects() declaration {
 			Headline:   "The application had an effect without a valid input",
 		},
 		causes: []Cause{
-			{NoPhantomEffects, services.CauseEffectWithoutInput, "6c6f55ea", nil, "effect belongs to no input that was sent"},
-			{NoPhantomEffects, services.CauseEffectOfRefused, "a94ff075", nil, "effect of an input that was refused or aborted"},
+			{NoPhantomEffects, check.CauseEffectWithoutInput, "6c6f55ea", nil, "effect belongs to no input that was sent"},
+			{NoPhantomEffects, check.CauseEffectOfRefused, "a94ff075", nil, "effect of an input that was refused or aborted"},
 		},
 		counters: []Counter{
 			{NoPhantomEffects, "effects", "", "effects checked", "effect checked"},

@@ -1,6 +1,6 @@
 package checker
 
-import "pestle/checker/internal/services"
+import "pestle/services/check"
 
 // NoRepeatedEffects is the name (slug) of the property no-repeated-effects.
 const NoRepeatedEffects = "no-repeated-effects"
@@ -15,7 +15,7 @@ func declareNoRepeatedEffects() declaration {
 			Headline:   "The application applied input {id} more than once",
 		},
 		causes: []Cause{
-			{NoRepeatedEffects, services.CauseEffectRepeated, "051c7e8b", nil, "input had its effect more than once"},
+			{NoRepeatedEffects, check.CauseEffectRepeated, "051c7e8b", nil, "input had its effect more than once"},
 		},
 		counters: []Counter{
 			{NoRepeatedEffects, "inputs-checked", "", "inputs checked", "input checked"},

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/checker/internal/services"
 	"pestle/history"
 	"pestle/internal/finding"
 	"pestle/internal/gap"
+	"pestle/services/check"
 )
 
 // Status is the result of a whole run or of one property.
@@ -130,7 +130,7 @@ type rawResult struct {
 	bounds      Bounds
 	missing     []string           // Descriptions of the missing coverage; empty if coverage is sufficient.
 	uncheckable string             // Why this run cannot check the property at all; empty if it can.
-	anomalies   []services.Anomaly // An application's anomalies, for the table of its verdict.
+	anomalies   []check.Anomaly // An application's anomalies, for the table of its verdict.
 }
 
 // newProperty converts a raw result into a Property. A property that the target does not

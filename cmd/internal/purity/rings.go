@@ -48,7 +48,7 @@ var Pestle = Rings{
 	{Path: "pestle/checker/internal/model"},
 	{Path: "pestle/checker/internal/oldtopics"},
 	{Path: "pestle/internal/phrase"},
-	{Path: "pestle/checker/internal/services"},
+	{Path: "pestle/services/check"},
 	{Path: "pestle/faults"},
 	{Path: "pestle/history"},
 	{Path: "pestle/history/queue"},

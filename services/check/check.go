@@ -1,11 +1,11 @@
-// Package services checks what a service under test has done with its inputs. It follows their effects
+// Package check checks what a service under test has done with its inputs. It follows their effects
 // and the trials, and holds each anomaly against the fault that may have caused it. It learns of the brokers
 // only through a Run and its Deadlines. The checker declares the properties and builds the verdict.
 //
-//	checks := services.New(cfg, run, deadlines)
+//	checks := check.New(cfg, run, deadlines)
 //	err := checks.Observe(&event) // for each line of the history
 //	lost := checks.LostEffects()
-package services
+package check
 
 import "pestle/history"
 
