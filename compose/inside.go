@@ -18,13 +18,13 @@ import (
 	"github.com/hashicorp/yamux"
 
 	"pestle/compose/internal/holder"
-	"pestle/compose/internal/learn"
 	"pestle/faults"
 	"pestle/faults/agent"
 	"pestle/internal/runclock"
 	"pestle/internal/rundir"
 	"pestle/run/driver"
 	"pestle/scenarios"
+	"pestle/services/learn"
 )
 
 // This file is the harness in its container.

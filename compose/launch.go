@@ -13,7 +13,6 @@ import (
 	"github.com/docker/docker/api/types/mount"
 	"github.com/docker/docker/api/types/volume"
 
-	"pestle/compose/internal/learn"
 	"pestle/compose/internal/placement"
 	"pestle/compose/internal/stack"
 	"pestle/faults"
@@ -21,6 +20,7 @@ import (
 	"pestle/internal/secret"
 	"pestle/run/driver"
 	"pestle/scenarios"
+	"pestle/services/learn"
 )
 
 // This file runs a plan with the harness in a container. The harness then shares the clock, the

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 
 	"pestle/compose/internal/draft"
-	"pestle/compose/internal/learn"
 	"pestle/internal/rundir"
 	"pestle/scenarios"
+	"pestle/services/learn"
 )
 
 // This file is the launcher's side of pestle init --example.

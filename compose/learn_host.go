@@ -15,7 +15,6 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 
-	"pestle/compose/internal/learn"
 	"pestle/compose/internal/stack"
 	"pestle/faults"
 	"pestle/internal/appnote"
@@ -23,6 +22,7 @@ import (
 	"pestle/internal/wait"
 	"pestle/run/driver"
 	"pestle/scenarios"
+	"pestle/services/learn"
 	"pestle/systems"
 )
 

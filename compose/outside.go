@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/compose/internal/outside"
 	"pestle/compose/internal/stack"
 	"pestle/faults/agent"
 	"pestle/internal/runclock"
 	"pestle/internal/setup"
 	"pestle/scenarios"
+	"pestle/services/outside"
 )
 
 // This file lets the harness stand in for the hosts outside the copy of a project.

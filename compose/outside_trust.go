@@ -12,9 +12,9 @@ import (
 	"path"
 	"slices"
 
-	"pestle/compose/internal/outside"
 	"pestle/compose/internal/stack"
 	"pestle/internal/runclock"
+	"pestle/services/outside"
 )
 
 // This file makes the services trust the stand-in, besides all that they trust anyway.

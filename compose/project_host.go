@@ -15,7 +15,6 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 
-	"pestle/compose/internal/outside"
 	"pestle/compose/internal/placement"
 	"pestle/compose/internal/stack"
 	"pestle/faults"
@@ -24,6 +23,7 @@ import (
 	"pestle/internal/secret"
 	"pestle/run/driver"
 	"pestle/scenarios"
+	"pestle/services/outside"
 	"pestle/systems"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/compose/internal/learn"
+	"pestle/services/learn"
 	"pestle/systems/catalog"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/compose/internal/learn"
 	"pestle/history"
 	"pestle/scenarios"
+	"pestle/services/learn"
 	"pestle/systems/catalog"
 	"pestle/systems/target"
 )

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/compose/internal/learn"
 	"pestle/compose/internal/stack"
 	"pestle/scenarios"
+	"pestle/services/learn"
 	"pestle/systems/target"
 )
 

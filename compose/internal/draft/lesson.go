@@ -14,10 +14,10 @@ import (
 	"strconv"
 	"strings"
 
-	"pestle/compose/internal/learn"
 	"pestle/compose/internal/stack"
 	"pestle/internal/curl"
 	"pestle/scenarios"
+	"pestle/services/learn"
 	"pestle/systems/catalog"
 	"pestle/systems/target"
 )
