@@ -128,8 +128,8 @@ type rawResult struct {
 	exposure    counts
 	checked     int64 // Number of obligations that were met or violated.
 	bounds      Bounds
-	missing     []string           // Descriptions of the missing coverage; empty if coverage is sufficient.
-	uncheckable string             // Why this run cannot check the property at all; empty if it can.
+	missing     []string        // Descriptions of the missing coverage; empty if coverage is sufficient.
+	uncheckable string          // Why this run cannot check the property at all; empty if it can.
 	anomalies   []check.Anomaly // An application's anomalies, for the table of its verdict.
 }
 
