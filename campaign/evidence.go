@@ -13,7 +13,7 @@ import (
 	"pestle/internal/appnote"
 	"pestle/internal/rundir"
 	"pestle/reports"
-	"pestle/run/evidence"
+	"pestle/reports/evidence"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/systems/catalog"

@@ -17,7 +17,7 @@ import (
 	"pestle/internal/rundir"
 	"pestle/internal/sidetopic"
 	"pestle/reports"
-	"pestle/run/evidence"
+	"pestle/reports/evidence"
 	"pestle/scenarios"
 	"pestle/systems/known"
 )

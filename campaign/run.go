@@ -57,7 +57,7 @@ type Options struct {
 	Until sim.Limit    // where to stop the simulation; zero runs it to the end
 	Log   func(string) // receives each event of the simulation trace as text; may be nil
 
-	Observe func(sim.Moment) // receives each event of the simulation trace as a struct; may be nil
+	Observe func(history.Moment) // receives each event of the simulation trace as a struct; may be nil
 
 	// Replay is the directory of an earlier run in WorldVM, or "". The run then gets that run's
 	// image instead of this machine's present files. With the same plan and noise, it repeats exactly.

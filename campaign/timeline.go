@@ -15,7 +15,7 @@ import (
 // moments reruns a failed simulation and returns the simulator events that involve the
 // messages named in its report. It returns nil if the run did not fail. Collecting these
 // events during every run would make runs many times slower.
-func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []history.Event, trace string) ([]sim.Moment, error) {
+func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []history.Event, trace string) ([]history.Moment, error) {
 	if _, _, failed := reports.Subject(verdict); !failed {
 		return nil, nil
 	}
@@ -26,7 +26,7 @@ func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []h
 	again, err := sim.Run(sim.Options{
 		DiscardHistories: true,
 		Plan:             plan, Noise: o.Noise, Until: o.Until,
-		Observe: func(m sim.Moment) {
+		Observe: func(m history.Moment) {
 			for _, s := range stories {
 				s.Observe(m)
 			}
@@ -45,15 +45,15 @@ func moments(plan scenarios.Plan, o Options, verdict checker.Verdict, events []h
 func formatTraceHash(trace uint64) string { return fmt.Sprintf("%016x", trace) }
 
 // mergeStories merges several lists of simulator events in trace order, without duplicates.
-func mergeStories(stories []*sim.Story) []sim.Moment {
-	var list []sim.Moment
+func mergeStories(stories []*sim.Story) []history.Moment {
+	var list []history.Moment
 	for _, s := range stories {
 		list = append(list, s.Moments...)
 	}
-	slices.SortStableFunc(list, func(a, b sim.Moment) int {
+	slices.SortStableFunc(list, func(a, b history.Moment) int {
 		return cmp.Or(cmp.Compare(a.Event, b.Event), cmp.Compare(b.From, a.From)) // among duplicates, keep the one that names the event that sent its data
 	})
-	return slices.CompactFunc(list, func(a, b sim.Moment) bool { return a.Event == b.Event })
+	return slices.CompactFunc(list, func(a, b history.Moment) bool { return a.Event == b.Event })
 }
 
 // Retell rewrites a run's HTML report to include its minimal reproduction.

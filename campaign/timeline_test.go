@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"pestle/history"
 	"pestle/reports"
 	"pestle/scenarios"
 	"pestle/sim"
@@ -17,13 +18,13 @@ import (
 // start or the arrival of a batch. Merging keeps one copy of each, preferring the copy that
 // names the sending event (From).
 func TestMerged(t *testing.T) {
-	turn := sim.Moment{Event: 1, Who: "broker-1", What: "start 1"}
-	batch := sim.Moment{Event: 7, Who: "broker-1", What: "network connection 5 brings producer-1-1 producer-1-2"}
+	turn := history.Moment{Event: 1, Who: "broker-1", What: "start 1"}
+	batch := history.Moment{Event: 7, Who: "broker-1", What: "network connection 5 brings producer-1-1 producer-1-2"}
 	from := batch
 	from.From = 4
-	one := sim.Story{Moments: []sim.Moment{turn, {Event: 3, What: "producer-1-1"}, batch}}
-	two := sim.Story{Moments: []sim.Moment{turn, {Event: 4, What: "producer-1-2"}, from}}
-	want := []sim.Moment{turn, {Event: 3, What: "producer-1-1"}, {Event: 4, What: "producer-1-2"}, from}
+	one := sim.Story{Moments: []history.Moment{turn, {Event: 3, What: "producer-1-1"}, batch}}
+	two := sim.Story{Moments: []history.Moment{turn, {Event: 4, What: "producer-1-2"}, from}}
+	want := []history.Moment{turn, {Event: 3, What: "producer-1-1"}, {Event: 4, What: "producer-1-2"}, from}
 	if diff := cmp.Diff(want, mergeStories([]*sim.Story{&one, &two})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -20,8 +20,8 @@ import (
 	"pestle/internal/rundir"
 	"pestle/internal/setup"
 	"pestle/internal/wait"
+	"pestle/reports/evidence"
 	"pestle/run/driver"
-	"pestle/run/evidence"
 )
 
 // This file starts the services of a project in the order of their dependencies, and restarts those

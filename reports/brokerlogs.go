@@ -11,8 +11,8 @@ import (
 	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/internal/worlds"
+	"pestle/reports/evidence"
 	"pestle/reports/page"
-	"pestle/run/evidence"
 )
 
 // BrokerLogs summarises the warnings and errors in the logs of the system under test.

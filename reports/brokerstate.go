@@ -8,8 +8,8 @@ import (
 
 	"pestle/checker"
 	"pestle/internal/format"
+	"pestle/reports/evidence"
 	"pestle/reports/page"
-	"pestle/run/evidence"
 )
 
 // BrokerState holds what the brokers said about their own state, and how their replicas

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"pestle/checker"
-	"pestle/run/evidence"
+	"pestle/reports/evidence"
 )
 
 func withState(s *synthetic) *synthetic {

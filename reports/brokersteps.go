@@ -6,7 +6,6 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
-	"pestle/sim"
 )
 
 // holder identifies one broker's copy of one message.
@@ -38,10 +37,10 @@ const (
 
 // addBrokerSteps adds the steps of the failure timeline that only a simulation can see:
 // which disks hold a message, where its replication failed, and which broker was leader.
-func (t *storyBuilder) addBrokerSteps(moments []sim.Moment, effective []effectiveFault) {
+func (t *storyBuilder) addBrokerSteps(moments []history.Moment, effective []effectiveFault) {
 	type way struct{ from, to string }
 	transfers, arrived := map[uint64]way{}, map[way]bool{}
-	var passed []sim.Moment // first send for each pair of brokers
+	var passed []history.Moment // first send for each pair of brokers
 	var led []Step
 	for _, m := range moments {
 		if role, _ := faults.RoleOf(m.Who); role != faults.Broker || m.T > t.proven {
@@ -110,7 +109,7 @@ func (t *storyBuilder) addBrokerSteps(moments []sim.Moment, effective []effectiv
 
 // sync follows a broker's syncs. A message is on its disk once the first sync requested
 // after the write has succeeded.
-func (t *storyBuilder) sync(m sim.Moment) {
+func (t *storyBuilder) sync(m history.Moment) {
 	for _, id := range t.ids {
 		h := holder{m.Who, id}
 		now := t.holds[h]
@@ -133,7 +132,7 @@ func (t *storyBuilder) sync(m sim.Moment) {
 
 // addLostMessages adds a timeline step for each message that a broker lost when its process
 // exited.
-func (t *storyBuilder) addLostMessages(m sim.Moment, power bool) {
+func (t *storyBuilder) addLostMessages(m history.Moment, power bool) {
 	for _, id := range t.ids {
 		h := holder{m.Who, id}
 		switch now := t.holds[h]; {

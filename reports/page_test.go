@@ -16,7 +16,6 @@ import (
 	"pestle/history"
 	"pestle/internal/testsize"
 	"pestle/reports/page/pagetest"
-	"pestle/sim"
 	"pestle/systems/target"
 )
 
@@ -96,7 +95,7 @@ func hostile() *synthetic {
 	}}
 	s.verdict.Claims = []checker.Claim{{Name: bad}}
 	for _, code := range []history.MomentCode{history.MomentPeerSent, history.MomentWriteRequested, history.MomentProcessEnded, history.MomentCode(bad)} {
-		s.run.Moments = append(s.run.Moments, sim.Moment{Event: 1, From: 1, T: s.events[0].T, Who: "broker-1", What: bad, Code: code, Peer: bad, Messages: bad})
+		s.run.Moments = append(s.run.Moments, history.Moment{Event: 1, From: 1, T: s.events[0].T, Who: "broker-1", What: bad, Code: code, Peer: bad, Messages: bad})
 	}
 	for i := range s.events {
 		s.events[i].ID, s.events[i].Src, s.events[i].Channel, s.events[i].Pos, s.events[i].Text, s.events[i].Target = bad, bad, bad, bad, bad, bad

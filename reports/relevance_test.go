@@ -9,7 +9,7 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
-	"pestle/run/evidence"
+	"pestle/reports/evidence"
 )
 
 // eventful builds the history of a run with many faults. Its times are in tenths of a second.

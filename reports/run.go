@@ -6,11 +6,11 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/history"
 	"pestle/internal/gap"
 	"pestle/internal/worlds"
 	"pestle/reports/subject"
 	"pestle/scenarios"
-	"pestle/sim"
 )
 
 // Run holds the information about a run that reports need in addition to its plan, history
@@ -50,15 +50,15 @@ type Run struct {
 	ExactRepeat *ExactRepeat // nil unless the failure was repeated with exact jumps of the clock
 
 	Environment Environment
-	Client      *ClientProgram  // the user's client program; nil if the run had none
-	FaultLog    []faults.Entry  // entries of faults.ndjson, in any order; the source of delays and notes
-	Faults      *FaultSummary   // outcome of the planned faults; nil for a history without a plan
-	Episodes    []Episode       // see Tally.Episodes
-	Failovers   []Failover      // see Tally.Failovers
-	Moments     []sim.Moment    // simulator events, in order, for the messages in the failure timeline; may be empty
-	Timeline    []TimelineEvent // steps that led to this run's violation; empty if there was none
-	Smallest    *Smallest       // minimal reproduction of the failure; nil if none is known
-	Simulation  *Simulation     // nil unless the simulator was asked about a failure with real processes
+	Client      *ClientProgram   // the user's client program; nil if the run had none
+	FaultLog    []faults.Entry   // entries of faults.ndjson, in any order; the source of delays and notes
+	Faults      *FaultSummary    // outcome of the planned faults; nil for a history without a plan
+	Episodes    []Episode        // see Tally.Episodes
+	Failovers   []Failover       // see Tally.Failovers
+	Moments     []history.Moment // simulator events, in order, for the messages in the failure timeline; may be empty
+	Timeline    []TimelineEvent  // steps that led to this run's violation; empty if there was none
+	Smallest    *Smallest        // minimal reproduction of the failure; nil if none is known
+	Simulation  *Simulation      // nil unless the simulator was asked about a failure with real processes
 
 	ServiceLogs []ServiceLog // the logs of a Compose project
 	BrokerLogs  *BrokerLogs  // warnings and errors in the brokers' logs; nil if there are none

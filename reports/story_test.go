@@ -14,7 +14,6 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
-	"pestle/sim"
 )
 
 // clusterRun returns a run of three brokers. broker-2 is partitioned from the others,
@@ -38,7 +37,7 @@ func clusterRun() (Run, checker.Verdict, []history.Event) {
 		{T: 90 * ms, Src: "consumer-a-1", Ev: history.Consume, ID: "producer-1-8", Target: "broker-1", Channel: "a"},
 	}
 	const id = "producer-1-7"
-	run := Run{Moments: []sim.Moment{
+	run := Run{Moments: []history.Moment{
 		{Event: 1, T: 1 * ms, Who: "broker-2", Code: history.MomentLeaderElected, Group: 1},
 		{Event: 2, T: 41 * ms, Who: "broker-2", Code: history.MomentDataReceived, Messages: id},
 		{Event: 3, T: 41 * ms, Who: "broker-2", Code: history.MomentPeerSent, Peer: "broker-1", Messages: id},
@@ -108,7 +107,7 @@ func TestStoryOfUnsyncedMessages(t *testing.T) {
 		{"kill", history.MomentBrokerEvent, "broker-2 loses the message, which was only in memory"},
 	} {
 		run, verdict, events := clusterRun()
-		run.Moments = []sim.Moment{
+		run.Moments = []history.Moment{
 			{Event: 1, T: 1, Who: "broker-2", Code: history.MomentDataReceived, Messages: "producer-1-7"},
 			{Event: 2, T: 2, Who: "broker-2", Code: row.what, Messages: "producer-1-7"},
 			{Event: 3, T: 50 * millisecond, Who: "broker-2", Code: history.MomentProcessEnded},
@@ -136,7 +135,7 @@ func TestStoryOfAMessageWrittenTwice(t *testing.T) {
 	run, verdict, events := clusterRun()
 	run.Moments = nil
 	for i, offset := range []int64{0, 0, 300, 600} {
-		run.Moments = append(run.Moments, sim.Moment{
+		run.Moments = append(run.Moments, history.Moment{
 			Event: uint64(i + 1), T: int64(i), Who: "broker-1", Code: history.MomentWriteRequested, File: 1, Offset: offset, Messages: "producer-1-7",
 		})
 	}

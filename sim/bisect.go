@@ -3,6 +3,8 @@ package sim
 import (
 	"errors"
 	"fmt"
+
+	"pestle/history"
 )
 
 // Divergence is the first difference between two runs.
@@ -98,7 +100,7 @@ func traceInterval(o Options, from uint64, source *raftRandom) (tracedList, erro
 	if err != nil {
 		return nil, err
 	}
-	w.observe = func(m Moment) {
+	w.observe = func(m history.Moment) {
 		if n := w.trace.events; n > from && n <= from+CheckpointEvery {
 			list = append(list, traced{w.trace.sum(), m.String()})
 		}

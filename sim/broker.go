@@ -359,7 +359,7 @@ func (b *broker) exit(now int64, why string) {
 
 func (b *broker) note(now int64, text string) {
 	b.log = fmt.Appendf(b.log, "%d.%06d %s\n", now/second, now%second/microsecond, text)
-	b.traceMoment(now, b.name, Moment{Code: history.MomentLogLine, What: text}, "", 0)
+	b.traceMoment(now, b.name, history.Moment{Code: history.MomentLogLine, What: text}, "", 0)
 }
 
 // lastLogLine returns the last line of the broker's log.

@@ -22,7 +22,7 @@ func (b *broker) mountDataDir(now int64) {
 		},
 		Loaded: func(file uint64, content []byte) {
 			b.trace.bytes(content)
-			b.traceMoment(now, b.name, Moment{Code: history.MomentFileRecovered, What: fmt.Sprintf("recover %d %d bytes", file, len(content))}, "", file)
+			b.traceMoment(now, b.name, history.Moment{Code: history.MomentFileRecovered, What: fmt.Sprintf("recover %d %d bytes", file, len(content))}, "", file)
 		},
 	})
 }

@@ -127,7 +127,7 @@ func (e *epilogue) violate(target, format string, args ...any) {
 
 // announce adds what the epilogue does next to the trace and the debug log.
 func (e *epilogue) announce(format string, args ...any) {
-	e.traceMoment(e.now(), e.name, Moment{Code: history.MomentLogLine, What: fmt.Sprintf(format, args...)}, "", 0)
+	e.traceMoment(e.now(), e.name, history.Moment{Code: history.MomentLogLine, What: fmt.Sprintf(format, args...)}, "", 0)
 }
 
 // await processes events until done returns true, for at most the given virtual time. It

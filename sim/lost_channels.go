@@ -55,7 +55,7 @@ func (b *broker) traceLostChannels(now int64) {
 	recovered := b.workloadChannels()
 	for _, name := range b.beforeCrash.names {
 		if !slices.Contains(recovered, name) {
-			b.traceMoment(now, b.name, Moment{Code: history.MomentChannelLost, Channel: name, What: "has lost the channel " + name}, name, 0)
+			b.traceMoment(now, b.name, history.Moment{Code: history.MomentChannelLost, Channel: name, What: "has lost the channel " + name}, name, 0)
 		}
 	}
 	b.beforeCrash.names = nil

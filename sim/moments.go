@@ -15,8 +15,8 @@ import (
 // This file converts the inputs and outputs of the simulated processes to Moments, the
 // structured events that Options.Observe receives.
 
-func brokerEventMoment(ev *step.Event) Moment {
-	m := Moment{Code: history.MomentBrokerEvent, What: "event " + describeEvent(ev), Messages: messagesIn(ev.Data)}
+func brokerEventMoment(ev *step.Event) history.Moment {
+	m := history.Moment{Code: history.MomentBrokerEvent, What: "event " + describeEvent(ev), Messages: messagesIn(ev.Data)}
 	switch ev.Kind {
 	case step.EvTold:
 		m.Code, m.Size = history.MomentPeerReceived, len(ev.Data)
@@ -26,8 +26,8 @@ func brokerEventMoment(ev *step.Event) Moment {
 	return m
 }
 
-func brokerEffectMoment(e *step.Effect) Moment {
-	m := Moment{Code: history.MomentBrokerEffect, What: "effect " + describeCoreEffect(e)}
+func brokerEffectMoment(e *step.Effect) history.Moment {
+	m := history.Moment{Code: history.MomentBrokerEffect, What: "effect " + describeCoreEffect(e)}
 	switch e.Kind {
 	case step.FxSend:
 		m.Code, m.Messages, m.Conn = history.MomentDataSent, messagesIn(e.Data), uint64(e.Conn)
@@ -45,20 +45,20 @@ func brokerEffectMoment(e *step.Effect) Moment {
 	return m
 }
 
-func networkMoment(n *network.Notice) Moment {
-	m := Moment{Code: history.MomentNetwork, What: "network " + describeNotice(n), Conn: uint64(n.Conn)}
+func networkMoment(n *network.Notice) history.Moment {
+	m := history.Moment{Code: history.MomentNetwork, What: "network " + describeNotice(n), Conn: uint64(n.Conn)}
 	if n.Kind == network.Data {
 		m.Code, m.Messages = history.MomentDataReceived, messagesIn(n.Data)
 	}
 	return m
 }
 
-func diskMoment(e *step.Effect, out *disk.Outcome) Moment {
+func diskMoment(e *step.Effect, out *disk.Outcome) history.Moment {
 	how := "completed"
 	if out.Failed {
 		how = "failed: " + out.Text
 	}
-	m := Moment{
+	m := history.Moment{
 		Code: history.MomentDisk, File: e.File, Offset: e.Offset, Failed: out.Failed,
 		What: fmt.Sprintf("disk %s of file %d at offset %d %s", effectName(e.Kind), e.File, e.Offset, how),
 	}
@@ -68,8 +68,8 @@ func diskMoment(e *step.Effect, out *disk.Outcome) Moment {
 	return m
 }
 
-func clientEventMoment(e *workload.Event) Moment {
-	m := Moment{Code: history.MomentClientEvent, What: "event " + describeClientEvent(e)}
+func clientEventMoment(e *workload.Event) history.Moment {
+	m := history.Moment{Code: history.MomentClientEvent, What: "event " + describeClientEvent(e)}
 	switch e.Kind {
 	case workload.EvAck, workload.EvFail, workload.EvUnknown:
 		m.Messages = e.ID.String()
@@ -79,8 +79,8 @@ func clientEventMoment(e *workload.Event) Moment {
 	return m
 }
 
-func clientEffectMoment(e *workload.Effect) Moment {
-	m := Moment{Code: history.MomentClientEffect}
+func clientEffectMoment(e *workload.Effect) history.Moment {
+	m := history.Moment{Code: history.MomentClientEffect}
 	switch e.Kind {
 	case workload.FxState:
 		id, _, _ := bytes.Cut(e.Line, []byte(",")) // every state file line starts with a message id
@@ -98,16 +98,16 @@ func clientEffectMoment(e *workload.Effect) Moment {
 	return m
 }
 
-func historyMoment(e *history.Event) Moment {
-	return Moment{Code: history.MomentHistoryLine, What: "history " + describeHistoryEvent(*e), Messages: e.ID, Position: e.Pos}
+func historyMoment(e *history.Event) history.Moment {
+	return history.Moment{Code: history.MomentHistoryLine, What: "history " + describeHistoryEvent(*e), Messages: e.ID, Position: e.Pos}
 }
 
 // harnessMoment converts a phase change or fault in the harness's history to a trace event.
-func harnessMoment(e *history.Event) Moment {
+func harnessMoment(e *history.Event) history.Moment {
 	if e.Ev != history.Fault {
-		return Moment{Code: history.MomentPhase, What: e.What}
+		return history.Moment{Code: history.MomentPhase, What: e.What}
 	}
-	m := Moment{Code: history.MomentFaultEffective, What: fmt.Sprintf("%s %s %d", e.What, e.Edge, e.Ref)}
+	m := history.Moment{Code: history.MomentFaultEffective, What: fmt.Sprintf("%s %s %d", e.What, e.Edge, e.Ref)}
 	if e.Edge == history.EdgeEnded {
 		m.Code = history.MomentFaultEnded
 	}

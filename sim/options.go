@@ -29,7 +29,7 @@ type Options struct {
 
 	// Observe receives the same events as Log, as structs instead of text. It slows the run
 	// down as much as Log does.
-	Observe func(Moment)
+	Observe func(history.Moment)
 
 	// Statistics receives each broker's statistics once a second; now is virtual time. It
 	// may be nil.

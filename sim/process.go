@@ -115,7 +115,7 @@ func (p *process) start(now int64) {
 	if p.stream != 0 {
 		p.record.open(p.stream)
 	}
-	p.traceMoment(now, p.name, Moment{Code: history.MomentProcessStarted, What: "start " + strconv.Itoa(p.incarnations)}, "", uint64(p.incarnations))
+	p.traceMoment(now, p.name, history.Moment{Code: history.MomentProcessStarted, What: "start " + strconv.Itoa(p.incarnations)}, "", uint64(p.incarnations))
 	p.post(now+p.rng.Between(2*millisecond, 20*millisecond), evBoot, 0)
 }
 
@@ -156,7 +156,7 @@ func (p *process) finish(now int64, power bool, how run.End, words string) {
 	if p.stream != 0 {
 		p.record.close(p.stream)
 	}
-	p.traceMoment(now, p.name, Moment{Code: history.MomentProcessEnded, What: "end " + strconv.Itoa(p.incarnations)}, "", uint64(p.incarnations))
+	p.traceMoment(now, p.name, history.Moment{Code: history.MomentProcessEnded, What: "end " + strconv.Itoa(p.incarnations)}, "", uint64(p.incarnations))
 	p.notifyMachine(run.Event{Kind: run.Exited, Process: p.name, End: how, Text: words})
 }
 

@@ -10,7 +10,7 @@ type Story struct {
 	position string                 // the message's partition and offset; known once it is delivered
 	writing  map[string]pendingSync // keyed by each process that has written the message but not synced it
 	sent     map[transfer]uint64    // number of the event that started each transfer
-	Moments  []Moment
+	Moments  []history.Moment
 }
 
 // pendingSync is the first sync that a process requested after it wrote the message.
@@ -37,7 +37,7 @@ func NewStory(id string) *Story {
 }
 
 // Observe adds m to the timeline if it is relevant, and reports whether it was.
-func (s *Story) Observe(m Moment) bool {
+func (s *Story) Observe(m history.Moment) bool {
 	if !s.belongs(m) {
 		return false
 	}
@@ -46,7 +46,7 @@ func (s *Story) Observe(m Moment) bool {
 	return true
 }
 
-func (s *Story) belongs(m Moment) bool {
+func (s *Story) belongs(m history.Moment) bool {
 	involved := s.id != "" && m.Involves(s.id)
 	pending, writing := s.writing[m.Who]
 	switch m.Code {
@@ -82,7 +82,7 @@ func (s *Story) belongs(m Moment) bool {
 
 // linkToSender records m if it is a send. If it is an arrival, linkToSender sets m.From to
 // the matching send.
-func (s *Story) linkToSender(m *Moment) {
+func (s *Story) linkToSender(m *history.Moment) {
 	switch m.Code {
 	case history.MomentPeerSent:
 		s.sent[transfer{to: m.Peer, size: m.Size, messages: m.Messages}] = m.Event

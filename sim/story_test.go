@@ -11,7 +11,7 @@ import (
 // storyRow is a test case: a simulator event, whether it belongs in the message's timeline,
 // and the number of the event that sent its data.
 type storyRow struct {
-	moment  Moment
+	moment  history.Moment
 	belongs bool
 	from    uint64
 }
@@ -37,40 +37,40 @@ func checkStory(t *testing.T, rows []storyRow) {
 // message. It also links data from a peer to the event that sent it.
 func TestStoryInACluster(t *testing.T) {
 	checkStory(t, []storyRow{
-		{Moment{Who: "broker-1", Code: history.MomentPeerSent, Peer: "broker-2", Size: 300, Messages: followed}, true, 0},
-		{Moment{Who: "broker-1", Code: history.MomentPeerSent, Peer: "broker-3", Size: 300, Messages: followed}, true, 0},
-		{Moment{Who: "broker-1", Code: history.MomentWriteRequested, Messages: followed}, true, 0},
-		{Moment{Who: "broker-1", Code: history.MomentSyncRequested, Token: 14}, true, 0},
-		{Moment{Who: "broker-3", Code: history.MomentPeerReceived, Size: 300, Messages: followed}, true, 2},
-		{Moment{Who: "broker-3", Code: history.MomentWriteRequested, Messages: followed}, true, 0},
-		{Moment{Who: "broker-1", Code: history.MomentDiskSynced}, true, 0},
-		{Moment{Who: "broker-1", Code: history.MomentSyncFinished, Token: 14}, true, 0},
-		{Moment{Who: "broker-2", Code: history.MomentSyncRequested, Token: 9}, false, 0},
-		{Moment{Who: "broker-3", Code: history.MomentSyncRequested, Token: 9}, true, 0},
-		{Moment{Who: "broker-2", Code: history.MomentPeerReceived, Size: 300, Messages: followed}, true, 1},
-		{Moment{Who: "broker-3", Code: history.MomentPeerReceived, Size: 40}, false, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentPeerSent, Peer: "broker-2", Size: 300, Messages: followed}, true, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentPeerSent, Peer: "broker-3", Size: 300, Messages: followed}, true, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentWriteRequested, Messages: followed}, true, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentSyncRequested, Token: 14}, true, 0},
+		{history.Moment{Who: "broker-3", Code: history.MomentPeerReceived, Size: 300, Messages: followed}, true, 2},
+		{history.Moment{Who: "broker-3", Code: history.MomentWriteRequested, Messages: followed}, true, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentDiskSynced}, true, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentSyncFinished, Token: 14}, true, 0},
+		{history.Moment{Who: "broker-2", Code: history.MomentSyncRequested, Token: 9}, false, 0},
+		{history.Moment{Who: "broker-3", Code: history.MomentSyncRequested, Token: 9}, true, 0},
+		{history.Moment{Who: "broker-2", Code: history.MomentPeerReceived, Size: 300, Messages: followed}, true, 1},
+		{history.Moment{Who: "broker-3", Code: history.MomentPeerReceived, Size: 40}, false, 0},
 	})
 }
 
 func TestStoryOfOneMessage(t *testing.T) {
 	checkStory(t, []storyRow{
-		{Moment{Who: "broker-1", Code: history.MomentProcessStarted}, true, 0},
-		{Moment{Who: "producer-1", Code: history.MomentHistoryLine, Messages: followed}, true, 0},
-		{Moment{Who: "producer-1", Code: history.MomentHistoryLine, Messages: followed + "2"}, false, 0},
-		{Moment{Who: "producer-1", Code: history.MomentPublishSent, Messages: "producer-1-3 " + followed}, true, 0},
-		{Moment{Who: "broker-1", Code: history.MomentDataReceived, Conn: 2, Messages: followed}, true, 4},
-		{Moment{Who: "broker-1", Code: history.MomentWriteRequested, Messages: followed}, true, 0},
-		{Moment{Who: "broker-1", Code: history.MomentSyncRequested, Token: 14}, true, 0},
-		{Moment{Who: "broker-1", Code: history.MomentBrokerEvent}, false, 0},
-		{Moment{Who: "broker-1", Code: history.MomentDiskSynced}, true, 0},
-		{Moment{Who: "broker-1", Code: history.MomentSyncFinished, Token: 14}, true, 0},
-		{Moment{Who: "broker-1", Code: history.MomentSyncRequested, Token: 15}, false, 0},
-		{Moment{Who: "broker-1", Code: history.MomentDataSent, Conn: 9, Messages: followed}, true, 0},
-		{Moment{Who: "consumer-a-1", Code: history.MomentDataReceived, Conn: 9, Messages: followed}, true, 12},
-		{Moment{Who: "consumer-a-1", Code: history.MomentDelivered, Position: "2b4", Messages: followed}, true, 0},
-		{Moment{Who: "consumer-a-1", Code: history.MomentHistoryLine, Position: "2b4"}, true, 0},
-		{Moment{Who: "broker-1", Code: history.MomentFaultEffective}, true, 0},
-		{Moment{Who: "broker-1", Code: history.MomentLogLine, What: "start of " + followed}, false, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentProcessStarted}, true, 0},
+		{history.Moment{Who: "producer-1", Code: history.MomentHistoryLine, Messages: followed}, true, 0},
+		{history.Moment{Who: "producer-1", Code: history.MomentHistoryLine, Messages: followed + "2"}, false, 0},
+		{history.Moment{Who: "producer-1", Code: history.MomentPublishSent, Messages: "producer-1-3 " + followed}, true, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentDataReceived, Conn: 2, Messages: followed}, true, 4},
+		{history.Moment{Who: "broker-1", Code: history.MomentWriteRequested, Messages: followed}, true, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentSyncRequested, Token: 14}, true, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentBrokerEvent}, false, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentDiskSynced}, true, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentSyncFinished, Token: 14}, true, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentSyncRequested, Token: 15}, false, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentDataSent, Conn: 9, Messages: followed}, true, 0},
+		{history.Moment{Who: "consumer-a-1", Code: history.MomentDataReceived, Conn: 9, Messages: followed}, true, 12},
+		{history.Moment{Who: "consumer-a-1", Code: history.MomentDelivered, Position: "2b4", Messages: followed}, true, 0},
+		{history.Moment{Who: "consumer-a-1", Code: history.MomentHistoryLine, Position: "2b4"}, true, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentFaultEffective}, true, 0},
+		{history.Moment{Who: "broker-1", Code: history.MomentLogLine, What: "start of " + followed}, false, 0},
 	})
 }
 
@@ -87,7 +87,7 @@ func TestTraceHashDependsOnBehaviourNotOnWording(t *testing.T) {
 		b.traceEffect(1, b.process, &step.Effect{Kind: step.FxReply, Reply: &step.Reply{Code: h.replyCode, Text: h.text}})
 		b.traceEffect(1, b.process, &step.Effect{Kind: step.FxTell, Text: h.peer})
 		b.traceDisk(1, b.process, &step.Effect{Kind: step.FxSync}, &disk.Outcome{Failed: h.diskFailed, Text: h.text})
-		b.traceMoment(1, b.name, Moment{Code: history.MomentInvariantBroken, What: h.text}, h.invariant, 0)
+		b.traceMoment(1, b.name, history.Moment{Code: history.MomentInvariantBroken, What: h.text}, h.invariant, 0)
 		b.note(1, h.text)
 		return b.trace.sum()
 	}

@@ -25,11 +25,11 @@ const (
 
 // observer returns a callback that calls both Options.Log and Options.Observe, or nil if
 // neither is set.
-func observer(o Options) func(Moment) {
+func observer(o Options) func(history.Moment) {
 	if o.Log == nil {
 		return o.Observe
 	}
-	return func(m Moment) {
+	return func(m history.Moment) {
 		o.Log(m.String())
 		if o.Observe != nil {
 			o.Observe(m)
@@ -38,14 +38,14 @@ func observer(o Options) func(Moment) {
 }
 
 // emit passes the most recently traced event to the observer.
-func (w *world) emit(now int64, who string, m Moment) {
+func (w *world) emit(now int64, who string, m history.Moment) {
 	m.Event, m.T, m.Who = w.trace.events, now, who
 	w.observe(m)
 }
 
 // traceMoment adds an infrequent event to the trace hash. Only its code and the given name
 // and number are hashed, such as a fault's kind and number.
-func (w *world) traceMoment(now int64, who string, m Moment, name string, number uint64) {
+func (w *world) traceMoment(now int64, who string, m history.Moment, name string, number uint64) {
 	w.trace.words(traceRare, uint64(now), number)
 	w.trace.text(who)
 	w.trace.text(string(m.Code))

@@ -150,7 +150,7 @@ func (w *world) reportViolation(now int64, target string, found *invariant.Breac
 		w.watch.violation = found
 	}
 	text := found.Name + ": " + found.Detail
-	w.traceMoment(now, target, Moment{Code: history.MomentInvariantBroken, What: "violates the invariant " + text}, found.Name, 0)
+	w.traceMoment(now, target, history.Moment{Code: history.MomentInvariantBroken, What: "violates the invariant " + text}, found.Name, 0)
 	w.note(history.Event{Ev: history.Note, What: history.NoteInvariant, Target: target, Text: text})
 	return true
 }

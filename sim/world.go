@@ -40,7 +40,7 @@ type world struct {
 	plan    scenarios.Plan
 	seed    uint64 // PRNG seed for everything that the plan does not specify
 	until   Limit
-	observe func(Moment) // callback for each trace event; nil if there is no observer
+	observe func(history.Moment) // callback for each trace event; nil if there is no observer
 
 	statistics func(int64, string, *step.Stats)
 	mount      func(simdir.Config) simdir.Dir              // starts the real data directory code on a simulated disk

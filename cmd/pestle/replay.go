@@ -18,6 +18,7 @@ import (
 	"pestle/campaign/shrink"
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/history"
 	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/internal/worlds"
@@ -329,19 +330,19 @@ func (f replayFlags) adviceOnOmittedEpisodes(run string, episodes int) []string 
 
 // eventPrinter returns a callback that prints the simulation events selected by --log or
 // --message, or nil if neither flag is set.
-func eventPrinter(out io.Writer, f replayFlags) func(sim.Moment) {
+func eventPrinter(out io.Writer, f replayFlags) func(history.Moment) {
 	switch {
 	case f.message != "":
 		story := sim.NewStory(f.message)
 		heading := "The events around " + format.Printable(f.message) + ", each with its number, its time in seconds and its process:\n"
-		return func(m sim.Moment) {
+		return func(m history.Moment) {
 			if story.Observe(m) {
 				fmt.Fprintf(out, "%s%s\n", heading, m)
 				heading = ""
 			}
 		}
 	case f.log != "":
-		return func(m sim.Moment) { fmt.Fprintln(out, m) }
+		return func(m history.Moment) { fmt.Fprintln(out, m) }
 	}
 	return nil
 }

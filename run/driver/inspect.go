@@ -10,7 +10,7 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/wait"
-	"pestle/run/evidence"
+	"pestle/reports/evidence"
 	"pestle/systems"
 )
 

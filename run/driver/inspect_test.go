@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"pestle/history"
+	"pestle/reports/evidence"
 	"pestle/run"
-	"pestle/run/evidence"
 	"pestle/systems"
 )
 

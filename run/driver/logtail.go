@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"pestle/internal/logtail"
-	"pestle/run/evidence"
+	"pestle/reports/evidence"
 )
 
 // recordLogGrowth records when the brokers write their logs, until stop is called.

@@ -8,7 +8,7 @@ import (
 	"pestle/history"
 	"pestle/internal/rundir"
 	"pestle/internal/setup"
-	"pestle/run/evidence"
+	"pestle/reports/evidence"
 )
 
 // This file tells a target that never worked from one that failed. The first has violated nothing.

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"pestle/run/evidence"
+	"pestle/reports/evidence"
 	"pestle/systems"
 	"pestle/systems/catalog"
 	"pestle/systems/target"

@@ -34,7 +34,7 @@ import (
 	"pestle/internal/secret"
 	"pestle/internal/worlds"
 	"pestle/reports"
-	"pestle/run/evidence"
+	"pestle/reports/evidence"
 	"pestle/run/vm"
 )
 

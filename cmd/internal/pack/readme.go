@@ -14,8 +14,8 @@ import (
 	"pestle/internal/format"
 	"pestle/internal/worlds"
 	"pestle/reports"
+	"pestle/reports/evidence"
 	"pestle/reports/page"
-	"pestle/run/evidence"
 	"pestle/systems"
 	"pestle/systems/catalog"
 )
