@@ -80,9 +80,7 @@ func readFaults(dir string) (entries []faults.Entry, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the fault journal: %w", err)
 	}
-	if text, err = textfile.Decode(text); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
+	text = textfile.Decode(text)
 	number := 0
 	for line := range bytes.Lines(text) {
 		number++

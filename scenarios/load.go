@@ -423,10 +423,7 @@ func ReadPlan(path string) (Plan, error) {
 	if err != nil {
 		return Plan{}, fmt.Errorf("read plan: %w", err)
 	}
-	text, err := textfile.Decode(data)
-	if err != nil {
-		return Plan{}, fmt.Errorf("%s: %w", path, err)
-	}
+	text := textfile.Decode(data)
 	p, err := ParsePlan(text)
 	if err != nil {
 		return Plan{}, fmt.Errorf("%s: %w", path, textfile.LocateJSON(text, err))

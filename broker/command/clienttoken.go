@@ -38,13 +38,11 @@ func (t *tokenFlags) secret() (string, error) {
 	}
 	if file != "" {
 		data, err := textfile.Read(file, maxTokenFile)
-		if err == nil {
-			data, err = textfile.Decode(data)
-		}
 		if err != nil {
 			return "", fmt.Errorf("read the token file: %s", secret.HideTokens(err.Error()))
 		}
-		if token = string(data); strings.TrimSpace(token) == "" {
+		token = string(textfile.Decode(data))
+		if strings.TrimSpace(token) == "" {
 			return "", fmt.Errorf("the token file %s is empty", file)
 		}
 	}

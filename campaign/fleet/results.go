@@ -177,10 +177,7 @@ func (l *resultsFile) prepareToAppend(whole int64) error {
 	if err != nil {
 		return err
 	}
-	text, err := textfile.Decode(saved)
-	if err != nil {
-		return err
-	}
+	text := textfile.Decode(saved)
 	text = text[:whole:whole]
 	if whole > 0 && text[whole-1] != '\n' {
 		text = append(text, '\n')

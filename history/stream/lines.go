@@ -102,6 +102,8 @@ func (r *lineReader) readLine(b *batch) error {
 	case r.ended && (cutOff(line) || r.ofRun && !json.Valid(line)):
 		b.events, b.torn = b.events[:len(b.events)-1], r.line
 		return nil
+	case bytes.IndexByte(line, 0) >= 0:
+		return errors.New(textfile.NotText)
 	case cutOff(line):
 		return errors.New("the line ends in the middle of a JSON object; write each event on one line, and complete or delete a line that was cut off")
 	default:

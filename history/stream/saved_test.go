@@ -76,7 +76,7 @@ func TestSavedNamesTheDamage(t *testing.T) {
 		line2 + strings.TrimSpace(line1):       `:2: seq 1 of "p" (t 10) does not come after`,
 		line1 + strings.Repeat("[", 100_000):   ":2: the line is longer than 16384 bytes",
 		`{"x-a":` + strings.Repeat("[", 16000): `:1: key "x-a": must be a string, number, true, false or null`,
-		"\x1f\x8b\x08\x00":                     ":1: the file is compressed",
+		"\x1f\x8b\x08\x00":                     ":1: a zero byte shows that the file is not UTF-8 text",
 	} {
 		if _, _, err := walkSaved(t, content, false); err == nil || !strings.Contains(err.Error(), "p.ndjson"+want) {
 			t.Errorf("%.60q: got %v, want %s", content, err, want)

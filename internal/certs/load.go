@@ -10,6 +10,8 @@ import (
 	"io"
 	"os"
 	"time"
+
+	"pestle/internal/textfile"
 )
 
 // maxFileSize is the size limit of a PEM file, in bytes. A bundle of all public authorities
@@ -87,8 +89,7 @@ func readFile(path string) (string, error) {
 	if len(data) > maxFileSize {
 		return "", fmt.Errorf("%s is larger than %d MiB; it must be a PEM file", path, maxFileSize>>20)
 	}
-	// Editors on Windows add a byte order mark, which would hide the first block.
-	return string(bytes.TrimPrefix(data, []byte("\ufeff"))), err
+	return string(textfile.Decode(data)), err
 }
 
 func (f Files) parse(data contents) (*Bundle, error) {

@@ -60,9 +60,7 @@ func Decode[T any](data []byte, schema int) (v T, err error) {
 	if len(data) > Most {
 		return v, fmt.Errorf("the file is larger than the limit of %d MiB", Most>>20)
 	}
-	if data, err = textfile.Decode(data); err != nil {
-		return v, err
-	}
+	data = textfile.Decode(data)
 	var head struct {
 		Schema int `json:"schema"`
 	}

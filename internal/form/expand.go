@@ -95,12 +95,12 @@ func (e *expander) scalar(out *Node, n *yaml.Node) error {
 	if strings.ContainsRune(n.Value, placeholder) {
 		return e.src.unreadableFrom(n.Line, n.Column)
 	}
-	out.text = n.Value
+	out.text = unmarkPairs(n.Value, n.Style&yaml.DoubleQuotedStyle != 0)
 	switch {
 	case isNull(n):
 		out.kind = null
 	case n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0:
-		out.text, out.quoted = strings.TrimSuffix(n.Value, "\n"), true
+		out.text, out.quoted = strings.TrimSuffix(out.text, "\n"), true
 	case n.Tag == "!!str":
 		out.quoted = n.Style != 0
 	case n.Tag == "!!float":

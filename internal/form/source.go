@@ -11,18 +11,13 @@ import (
 
 // source is the text of a YAML file, in UTF-8 and split into lines.
 type source struct {
-	lines  []string
-	format func(line, column int) string
-	shifts []shift
+	lines []string
+	place func(line, column int) string
 }
 
 func newSource(data []byte, place func(line, column int) string) (*source, error) {
-	text, err := textfile.Decode(data)
-	s := &source{lines: strings.Split(strings.TrimLeft(string(text), textfile.BOM), "\n"), format: place}
-	if err != nil {
-		last := len(s.lines)
-		return nil, s.errorAt(last, utf8.RuneCountInString(s.lines[last-1])+1, "%v", err)
-	}
+	text := strings.TrimLeft(string(textfile.Decode(data)), textfile.BOM)
+	s := &source{lines: strings.Split(text, "\n"), place: place}
 	return s, s.checkPunctuation()
 }
 
@@ -85,7 +80,7 @@ func unreadable(c rune, size int) bool {
 		return false
 	case utf8.RuneError:
 		return size == 1
-	case '\u2028', '\u2029', '\ufeff', '\ufffe', '\uffff', placeholder:
+	case '\u2028', '\u2029', '\ufeff', '\ufffe', '\uffff', placeholder, pairMark:
 		return true
 	}
 	return unicode.IsControl(c)
@@ -116,7 +111,7 @@ func (s *source) readable() string {
 			line = line[size:]
 		}
 	}
-	return b.String()
+	return markPairs(b.String())
 }
 
 // unreadableIn returns the error for the first unreadable character of a line at or
@@ -128,6 +123,8 @@ func (s *source) unreadableIn(line, from int) error {
 		switch {
 		case column < from || !unreadable(c, size):
 			rest = rest[size:]
+		case strings.ContainsRune(rest, 0):
+			return s.errorAt(line, column, "%s", textfile.NotText)
 		case c == utf8.RuneError:
 			return s.errorAt(line, column, "invalid UTF-8 (byte 0x%02X); save the file as UTF-8", rest[0])
 		case unicode.IsControl(c):

@@ -39,9 +39,6 @@ func Parse(data []byte, place func(line, column int) string) (*Node, error) {
 		return nil, err
 	}
 	root, err := onlyDocument(src)
-	for budget := repairBudget - len(data); budget > 0 && src.repair(err); budget -= len(data) + 1<<10 {
-		root, err = onlyDocument(src)
-	}
 	if problem := (*yaml.LoadError)(nil); errors.As(err, &problem) {
 		return nil, src.syntaxError(problem)
 	}

@@ -56,10 +56,11 @@ func TestParseReadsEveryFormAlike(t *testing.T) {
 		"a:\t1\nb: [\n2,\n]\n":                                  plain,
 		"a: 1 # \x1b \u2028 c: 3\nb: [2]\n":                     plain,
 
-		"a: '1'# c\nb: [2,# c\n]# c\n":         plain,
-		"{a: 1, b:[2]}":                        plain,
-		"a: [cat, -]\nb: \"\\ud83d\\ude00\"\n": "{a: [cat, -], b: 😀}",
-		"a: |\n  b\n  \t# c\n":                 "{a: b\n\t# c}",
+		"a: '1'\n  \t# c\nb: [2]\n \t# c\n":                plain,
+		`{"\ud83d\ude00": "\\\uD83D\uDE00\ud83d\ude00"}`:   `{😀: \😀😀}`,
+		`[\ud83d\ude00, '\ud83d\ude00', "\\ud83d\\ude00"]`: `[\ud83d\ude00, \ud83d\ude00, \ud83d\ude00]`,
+		"a: |\n  \\ud83d\\ude00\n":                         `{a: \ud83d\ude00}`,
+		"a: |\n  b\n  \t# c\n":                             "{a: b\n\t# c}",
 
 		"a: &x 1\nb: [*x]\n":                                     "{a: 1, b: [1]}",
 		"a: &x 1\nb: &x 2\nc: *x\n":                              "{a: 1, b: 2, c: 2}",
@@ -89,7 +90,7 @@ func TestErrorsNameThePlaceAndTheCause(t *testing.T) {
 		"name: " + strings.Repeat("a", 65):                      "1:7: name is too long",
 		head + "about: \"a\\eb\"\n":                             "5:8: about contains the control character U+001B",
 		head + "about: é\x1bb\n":                                "5:9: the control character U+001B is not allowed",
-		head + "about: |\n  a\n  b\x00\n":                       "7:4: the control character U+0000 is not allowed",
+		head + "about: |\n  a\n  b\x00\n":                       "7:4: a zero byte shows that the file is not UTF-8 text",
 		head + "\x1a\n":                                         "5:1: the control character U+001A is not allowed",
 		head + "about: ''\n":                                    "5:8: about is empty",
 		head + "about: |\n  ten bytes.\n  ten bytes.\n":         "5:8: about is too long: it has 21 bytes, and at most 20 are allowed",
@@ -109,6 +110,9 @@ func TestErrorsNameThePlaceAndTheCause(t *testing.T) {
 		head + `steps: [{note: "\ud83d\ude00", times: x}]`:      "5:39: steps.0.times is",
 		head + "about:\u00a0a\nrun: [a]\n":                      "5:7: the special space U+00A0 follows a key",
 		"```yaml\n" + head:                                      "1:1: invalid YAML: this line is a Markdown code fence",
+		head + "run: [a]# c\n":                                  "5:9: invalid YAML",
+		head + "run: [cat, -]\n":                                "5:12: invalid YAML",
+		head + "steps: [{note:[a]}]\n":                          "5:15: invalid YAML",
 		head + "about: *a\n":                                    `5:8: the alias "*a" has no anchor`,
 		head + "run: &a [*a]\n":                                 `5:10: the alias "*a" is inside its own anchor`,
 		head + "limits: &a {<<: *a}\n":                          `5:17: the alias "*a" is inside its own anchor`,
@@ -135,6 +139,19 @@ func TestInvalidUTF8IsRefusedOutsideComments(t *testing.T) {
 	_, err := Read("f", []byte("name: a\nabout: caf\xe9\n"), testTable(), "file")
 	if want := "f:2:11: invalid UTF-8 (byte 0xE9); save the file as UTF-8"; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
+func TestAFileThatIsNoTextIsNamed(t *testing.T) {
+	for name, source := range map[string]string{
+		"UTF-16LE without a byte order mark": "n\x00:\x00 \x00a\x00\n\x00",
+		"UTF-16BE without a byte order mark": "\x00n\x00:\x00 \x00a\x00\n",
+		"UTF-32":                             "\xff\xfe\x00\x00n\x00\x00\x00",
+		"gzip":                               "\x1f\x8b\x08\x00",
+	} {
+		if _, err := Read("f", []byte(source), testTable(), "file"); err == nil || !strings.Contains(err.Error(), "save it as UTF-8") {
+			t.Errorf("%s: got %v", name, err)
+		}
 	}
 }
 
@@ -259,9 +276,8 @@ func FuzzRead(f *testing.F) {
 			return fmt.Sprint(v.of, v.Where, err)
 		}
 		want := read(source)
-		// Skip input that may start with a byte order mark or the magic number of an
-		// archive.
-		if source != "" && source[0] >= ' ' && source[0] < 0x7f && source[0] != '(' && !strings.ContainsAny(source, "\r\x00\x03") {
+		// Skip input that may start with a byte order mark.
+		if source != "" && source[0] < 0x7f && !strings.Contains(source, "\r") {
 			if got := read("\ufeff" + strings.ReplaceAll(source, "\n", "\r\n")); got != want {
 				t.Errorf("%q:\nwith LF   %s\nwith CRLF %s", source, want, got)
 			}

@@ -17,6 +17,8 @@ func LocateJSON(text []byte, err error) error {
 	switch {
 	case errors.As(err, &syntax) && len(bytes.TrimSpace(text)) == 0:
 		return fmt.Errorf("the file is empty: %w", err)
+	case errors.As(err, &syntax) && bytes.IndexByte(text, 0) >= 0:
+		return fmt.Errorf("%w: %s", err, NotText)
 	case errors.As(err, &syntax):
 		offset = syntax.Offset
 	case errors.As(err, &mistyped):

@@ -14,26 +14,28 @@ import (
 func TestEveryFormGivesTheSameText(t *testing.T) {
 	const text = "a: é\n\n\n\nb: 😀\nc\n"
 	for name, form := range texttest.Forms(text) {
-		got, err := textfile.Decode([]byte(form))
-		if err != nil || strings.TrimSuffix(string(got), "\n")+"\n" != text {
-			t.Errorf("%s: got %q, %v", name, got, err)
+		got := textfile.Decode([]byte(form))
+		if strings.TrimSuffix(string(got), "\n")+"\n" != text {
+			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }
 
-func TestErrorsNameTheEncoding(t *testing.T) {
-	for data, want := range map[string]string{
-		"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32",
-		"\x1f\x8b\x08\x00":              "compressed",
-		"PK\x03\x04":                    "compressed",
-		"a\x00b\x00":                    "UTF-16 without a byte order mark",
-		"\x00a\x00b":                    "UTF-16 without a byte order mark",
-		"\xff\xfea\x00b":                "invalid UTF-16",
-		"\xff\xfe\x3d\xd8":              "invalid UTF-16",
-		"\xff\xfe\x3d\xd8a\x00":         "invalid UTF-16",
-	} {
-		if _, err := textfile.Decode([]byte(data)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: got %v, want %q", data, err, want)
+// Long input crosses the buffers of the transformers, also between a CR and its LF.
+func TestLongTextIsWhole(t *testing.T) {
+	text := strings.Repeat("é😀\n\n", 5000) + "a\n"
+	for name, form := range texttest.Forms(text) {
+		streamed, err := io.ReadAll(textfile.NewReader(strings.NewReader(form)))
+		if err != nil || strings.TrimSpace(string(streamed)) != strings.TrimSpace(text) || !bytes.Equal(streamed, textfile.Decode([]byte(form))) {
+			t.Errorf("%s: got %d bytes, %v; want %d", name, len(streamed), err, len(text))
+		}
+	}
+}
+
+func TestInvalidUTF8IsLeftToTheParser(t *testing.T) {
+	for _, mark := range []string{"", textfile.BOM} {
+		if got := textfile.Decode([]byte(mark + "caf\xe9")); string(got) != "caf\xe9" {
+			t.Errorf("after %q: got %q", mark, got)
 		}
 	}
 }
@@ -44,10 +46,10 @@ func FuzzDecode(f *testing.F) {
 		f.Add([]byte(form))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		whole, wholeErr := textfile.Decode(data)
-		split, splitErr := io.ReadAll(iotest.OneByteReader(textfile.NewReader(iotest.OneByteReader(bytes.NewReader(data)))))
-		if !bytes.Equal(whole, split) || (wholeErr == nil) != (splitErr == nil) || bytes.ContainsRune(whole, '\r') {
-			t.Errorf("%q: %q, %v in one read; %q, %v byte by byte", data, whole, wholeErr, split, splitErr)
+		whole := textfile.Decode(data)
+		split, err := io.ReadAll(iotest.OneByteReader(textfile.NewReader(iotest.OneByteReader(bytes.NewReader(data)))))
+		if !bytes.Equal(whole, split) || err != nil || bytes.ContainsRune(whole, '\r') {
+			t.Errorf("%q: %q in one read; %q, %v byte by byte", data, whole, split, err)
 		}
 	})
 }

@@ -129,10 +129,7 @@ func parseFile(path string, data []byte) (*List, error) {
 // ParseList parses the content of an access file. It rejects an empty file, which is what a
 // reader sees while an editor rewrites one.
 func ParseList(data []byte) (*List, error) {
-	text, err := textfile.Decode(data)
-	if err != nil {
-		return nil, err
-	}
+	text := textfile.Decode(data)
 	if strings.TrimSpace(string(text)) == "" {
 		return nil, errEmpty
 	}

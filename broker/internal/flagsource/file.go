@@ -46,10 +46,7 @@ func (s *Settings) readFile() ([]entry, error) {
 	if err != nil {
 		return nil, s.Explain(fmt.Errorf("--%s: %w", FileFlag, err))
 	}
-	text, err := textfile.Decode(data)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
+	text := textfile.Decode(data)
 	if len(bytes.TrimSpace(text)) == 0 && path != os.DevNull {
 		return nil, fmt.Errorf("%s is empty, as after a failed template or copy; to run with the defaults, put a comment into it or leave out --%s", path, FileFlag)
 	}
@@ -103,6 +100,8 @@ func syntaxError(path string, text []byte, err error) error {
 	line, _, _ := strings.Cut(string(text[bytes.LastIndexByte(before, '\n')+1:]), "\n")
 	remedy := `each line must be key = value, with text and durations in quotes, as in: msg_timeout = "90s"`
 	switch {
+	case strings.ContainsRune(line, 0):
+		remedy = textfile.NotText
 	case strings.ContainsAny(line, "“”„‘’"):
 		remedy = `replace the typographic quotes with plain ones (")`
 	case strings.ContainsAny(line, "\u00a0\u200b\ufeff\u3000"):

@@ -34,16 +34,17 @@ func readSecret(key, variable, file string) (string, error) {
 		return "", nil
 	}
 	data, err := form.ReadBounded(file, maxSecret)
-	if err == nil {
-		data, err = textfile.Decode(data)
-	}
 	if err != nil {
 		return "", fmt.Errorf("%s_file: %w", key, err)
 	}
-	if secret := strings.TrimRight(string(data), "\r\n"); secret != "" {
-		return secret, nil
+	secret := strings.TrimRight(string(textfile.Decode(data)), "\n")
+	switch {
+	case secret == "":
+		return "", fmt.Errorf("%s_file: %s is empty", key, file)
+	case strings.ContainsRune(secret, 0):
+		return "", fmt.Errorf("%s_file: %s: %s", key, file, textfile.NotText)
 	}
-	return "", fmt.Errorf("%s_file: %s is empty", key, file)
+	return secret, nil
 }
 
 // CheckSources returns an error if one of the endpoint's variables or files is unusable.
