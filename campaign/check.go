@@ -251,7 +251,7 @@ func (g *configInference) observe(e *history.Event) {
 		if g.topic == "" {
 			g.topic = e.Topic
 		}
-	case e.Ev == history.Fail && history.IsAbort(e.Text), e.What == history.NoteCommitting, e.What == history.NoteTransactionRead:
+	case e.IsAbort(), e.What == history.NoteCommitting, e.What == history.NoteTransactionRead:
 		g.transactions = true
 	case e.Ev == history.Note && history.IsSideNote(e.What): // a side topic's channels are not the main workload's
 	case e.Ev == history.Fault && e.Edge == history.EdgeEffective:

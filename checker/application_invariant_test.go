@@ -68,16 +68,16 @@ func TestApplicationInvariant(t *testing.T) {
 }
 
 func TestAListedFaultIsNotBlamedForAnInputThatWasSentTwice(t *testing.T) {
-	for want, text := range map[CellStatus]string{CellViolated: "timeout", CellInconclusive: history.NotWaitedFor} {
+	for want, cause := range map[CellStatus]string{CellViolated: history.CauseOther, CellInconclusive: history.CauseNotWaitedFor} {
 		events := applicationRun.edit(t,
 			"+ 1 h app-promised pos=crash text=invariant", "+ 250 h app-invariant-read", "+ 251 h app-invariant-awaited",
 			"+ 20050 p1 attempt 7", "+ 20051 p1 unknown 7",
 			"+ 39000 h app-invariant-read size=1 text=account-3", "+ 39001 h app-invariant-awaited size=1",
 		).events(t)
-		events[slices.IndexFunc(events, func(e history.Event) bool { return e.Ev == history.Unknown })].Text = text
+		events[slices.IndexFunc(events, func(e history.Event) bool { return e.Ev == history.Unknown })].What = cause
 		row := verdictOf(t, applicationConfig(), events).Classes[slices.Index(appnote.Classes(), appnote.Crash)]
 		if got := row.Invariant.Status; got != want {
-			t.Errorf("after the outcome %q, the cell is %s, want %s", text, got, want)
+			t.Errorf("after the outcome %q, the cell is %s, want %s", cause, got, want)
 		}
 	}
 }

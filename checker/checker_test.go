@@ -163,7 +163,7 @@ var violations = []struct {
 		[]string{"+ 6010 h paused shared channel=", "+ 7010 p1 attempt 70", "+ 7011 p1 ack 70", "+ 7012 h paused shared channel=",
 			"+ 7013 s1 consume p1-70 @50", "+ 8020 h resumed shared channel=", "+ 8021 o1 consume p1-70 @50"}},
 	{"refused-by-a-healthy-target", Refusals, "send refused without a fault to explain it",
-		[]string{"+ 5400 p1 attempt 70", "+ 5401 p1 fail 70 text=E_PUB_FAILED", "+ 5450 p1 attempt 70", "+ 5451 p1 ack 70",
+		[]string{"+ 5400 p1 attempt 70", "+ 5401 p1 fail 70 what=error-code text=E_PUB_FAILED", "+ 5450 p1 attempt 70", "+ 5451 p1 ack 70",
 			"+ 5452 o1 consume p1-70 @50", "+ 5452 s1 consume p1-70 @50"}},
 	{"no-answer", Refusals, "send not answered, without a fault to explain it", []string{"+ 5400 p1 attempt 70", "+ 6400 p1 unknown 70"}},
 	{"a-connection-that-is-closed", Refusals, "connection closed without a fault to explain it", []string{"+ 7500 s1 disconnected"}},

@@ -80,7 +80,7 @@ var clusterRuns = []struct {
 	{"failover", "", nil},
 	{"acked-message-lost-in-a-failover", NoDataLoss, []string{"- 610 o1 consume p1-2 @3"}},
 	{"refused-read-only-yet-seen", DeliveryGuarantee, []string{
-		"- 311 p1 fail 3", "+ 311 p1 fail 3 text=READ_ONLY_DEGRADED", "- 640 p1 attempt 3", "- 645 p1 ack 3", "+ 645 p1 gave-up 3"}},
+		"- 311 p1 fail 3", "+ 311 p1 fail 3 what=error-code text=READ_ONLY_DEGRADED", "- 640 p1 attempt 3", "- 645 p1 ack 3", "+ 645 p1 gave-up 3"}},
 	{"finish-forgotten-by-a-new-leader", AckFinality, []string{forgotten}},
 	{"finish-lost-with-an-isolated-leader", "", isolated},
 }

@@ -51,8 +51,8 @@ func TestARestartHasOneBoundInAllProperties(t *testing.T) {
 		edits []string
 		want  int64
 	}{
-		"in time":  {edits: []string{"+ 22000 p1 attempt 1", "+ 22001 p1 fail 1 text=LOADING", "+ 22500 h ready broker-1", "+ 30000 h tick"}},
-		"too late": {edits: []string{"+ 24000 p1 attempt 1", "+ 24001 p1 fail 1 text=LOADING", "+ 26500 h ready broker-1", "+ 30000 h tick"}, want: 1},
+		"in time":  {edits: []string{"+ 22000 p1 attempt 1", "+ 22001 p1 fail 1 what=error-code text=LOADING", "+ 22500 h ready broker-1", "+ 30000 h tick"}},
+		"too late": {edits: []string{"+ 24000 p1 attempt 1", "+ 24001 p1 fail 1 what=error-code text=LOADING", "+ 26500 h ready broker-1", "+ 30000 h tick"}, want: 1},
 	} {
 		cfg := testConfig()
 		cfg.Exact, cfg.Recovery = false, 9e9
@@ -100,7 +100,7 @@ func TestABrokerThatIsReadyAgainMayNotRefuseUntilItsDeadline(t *testing.T) {
 		6000 h fault kill broker-1 ended 1
 		6500 h ready broker-1
 		22000 p1 attempt 1
-		22001 p1 fail 1 text=LOADING
+		22001 p1 fail 1 what=error-code text=LOADING
 		30000 h tick`
 	cfg := testConfig()
 	cfg.Exact, cfg.Recovery = false, 9e9

@@ -199,7 +199,7 @@ func TestAnAbortedReadIsReportedAsSuch(t *testing.T) {
 	v := verdictOf(t, testConfig(), script(`
 		0    h  phase boot
 		100  p1 attempt 1
-		150  p1 fail 1 text=aborted
+		150  p1 fail 1 what=aborted
 		500  h  fault kill broker-2 effective 1
 		600  h  fault kill broker-2 ended 1
 		2000 o1 consume p1-1 @3/17 target=broker-1`).events(t)).property(t, DeliveryGuarantee).Violations[0]

@@ -130,7 +130,7 @@ type message struct {
 	duplicates             int    // Number of the acks that say that their send stored nothing.
 	ackedPos               string // Position in the latest ack.
 	gaveUp                 bool
-	refusal                string    // The target's reason for the latest refusal.
+	aborted                bool      // The latest refusal was that of an aborted transaction.
 	firstRead              sighting  // The first read.
 	written                *sighting // The latest write that a transaction asked to commit; nil if none was reported.
 

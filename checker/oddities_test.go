@@ -43,7 +43,7 @@ var oddities = []struct {
 		"+ 6302 p1 attempt 71", "+ 6303 p1 ack 71", "+ 6304 s1 consume p1-71 @51", "+ 6304 o1 consume p1-71 @51",
 		"+ 7195 o1 credit size=2", "+ 7200 o1 consume p1-70 @50"}},
 	{"a publish is refused while something is done to its topic", []string{ // found by seed 3000325 of scenario "everything"
-		"+ 5400 p1 attempt 70", "+ 5401 p1 fail 70 text=E_PUB_FAILED", "+ 5402 h emptied shared", "+ 5450 p1 attempt 70", "+ 5451 p1 ack 70",
+		"+ 5400 p1 attempt 70", "+ 5401 p1 fail 70 what=error-code text=E_PUB_FAILED", "+ 5402 h emptied shared", "+ 5450 p1 attempt 70", "+ 5451 p1 ack 70",
 		"+ 5452 o1 consume p1-70 @50", "+ 5452 s1 consume p1-70 @50"}},
 	{"a message is sent while what is there is thrown away", []string{ // found by seed 3000558 of scenario "swarm"
 		"+ 6516 p1 attempt 70", "+ 6517 p1 ack 70", "+ 6520 h emptied ordered", "+ 6520 h emptied shared", "+ 7530 o1 consume p1-70 @50", "+ 7530 s1 consume p1-70 @50"}},

@@ -66,9 +66,8 @@ const responseTimeout = 900_000_000
 
 // answered checks a send that started at time sent and ended without an ack.
 func (p *refusals) answered(by *producer, sent int64, e *history.Event) {
-	code, _, _ := strings.Cut(e.Text, " ")
 	switch {
-	case len(code) >= 3 && code != "EOF" && strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == "":
+	case e.HasErrorCode():
 		p.refused++
 		p.checkProducerError(by, sent, 0, newViolation(e, causeSendRefused,
 			"%s was refused at %s (%.200s), although no broker had had a fault since %s", e.ID, p.run.at(e.T), e.Text, p.run.at(sent-p.run.cfg.Recovery)))

@@ -37,7 +37,7 @@ func TestASlowStartExplainsARefusalOnlyForAWhile(t *testing.T) {
 	cfg := testConfig()
 	cfg.Exact = false
 	for at, fails := range map[string]bool{"950": false, "2000": true} {
-		events := slowRestart.edit(t, "+ "+at+"0 p1 attempt 1", "+ "+at+"1 p1 fail 1 text=E_PUB_FAILED").events(t)
+		events := slowRestart.edit(t, "+ "+at+"0 p1 attempt 1", "+ "+at+"1 p1 fail 1 what=error-code text=E_PUB_FAILED").events(t)
 		if got := verdictOf(t, cfg, events).property(t, Refusals).Status == Fail; got != fails {
 			t.Errorf("a refusal at %s0 ms fails: %v, want %v", at, got, fails)
 		}

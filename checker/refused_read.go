@@ -17,7 +17,7 @@ func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
 	m.refused = true
 	read := m.firstRead
 	what := "the target had refused every send of it"
-	if history.IsAbort(m.refusal) {
+	if m.aborted {
 		what = abortedRead
 	}
 	v := newViolation(e, causeRefusedMessageAppeared, "%s was consumed although %s (%s, the first at %s): %s delivered it to %s from position %.80s at %s%s",
@@ -30,7 +30,7 @@ func (p *deliveryGuarantee) refusedSeen(m *message, e *history.Event) {
 // copiesSeen returns the clauses that say where a message with too many copies was read, and
 // which fault was near. The event e shows the surplus copy, or refuses its send.
 func (r *run) copiesSeen(m *message, e *history.Event) (text string) {
-	if history.IsAbort(m.refusal) {
+	if m.aborted {
 		text = "; a transaction with it was aborted, so this is an aborted read (G1a) or a duplicate"
 	}
 	if m.duplicates > 0 {

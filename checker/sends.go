@@ -147,8 +147,8 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 			c.complete(m)
 		}
 	case failed:
-		m.refusal = e.Text
-		c.loss.aborted = c.loss.aborted || c.cfg.AtomicBatches && history.IsAbort(e.Text)
+		m.aborted = e.IsAbort()
+		c.loss.aborted = c.loss.aborted || c.cfg.AtomicBatches && m.aborted
 		c.guarantee.failedTry(m, e)
 		c.refusals.answered(p, t.at, e)
 	case unknown:

@@ -27,7 +27,7 @@ func TestTransactionAnomalies(t *testing.T) {
 	var (
 		dirty    = []string{"+ 110 p1 txn-read p2-1 @1/0 try=1 target=broker-2"}
 		consumed = []string{consume, "+ 135 s1 consume p2-1 @1/0 target=broker-2"}
-		aborted  = []string{commit, ack, consume, "+ 151 p2 fail 1 text=aborted"}
+		aborted  = []string{commit, ack, consume, "+ 151 p2 fail 1 what=aborted"}
 		resent   = []string{"+ 170 p2 attempt 1", "+ 171 p2 txn-commit p2-1 @1/2 try=2", "+ 172 p2 ack 1 pos=1/2", "+ 173 s1 consume p2-1 @1/2"}
 	)
 	for _, test := range []struct {
@@ -46,7 +46,7 @@ func TestTransactionAnomalies(t *testing.T) {
 		{"a read of one's own write", causeOwnWriteRead, "precommitted read", "", []string{"+ 131 p2 txn-read p2-1 @1/0 try=1 target=broker-2"}},
 		{"an aborted read in a transaction", causeRefusedMessageAppeared, "aborted", "", slices.Concat(dirty, aborted)},
 		{"an aborted read of a resent message", causeMoreCopiesThanTries, "(G1a)", "",
-			[]string{commit, ack, consume, "+ 151 p2 fail 1 text=aborted", resent[0], resent[1], resent[2], "+ 173 s1 consume p2-1 @1/0 target=broker-2", "+ 174 s1 consume p2-1 @1/2"}},
+			[]string{commit, ack, consume, "+ 151 p2 fail 1 what=aborted", resent[0], resent[1], resent[2], "+ 173 s1 consume p2-1 @1/0 target=broker-2", "+ 174 s1 consume p2-1 @1/2"}},
 		{"a torn transaction with an unknown outcome", CauseBatchTorn, "torn transaction", "", []string{
 			"- 101 p2 attempt 1", "+ 101 p2 attempt 1 batch=1", "+ 101 p2 attempt 2 batch=1", "+ 140 p2 txn-commit p2-2 @0/2 try=1", ack, consume,
 			"+ 151 p2 unknown 1", "+ 151 p2 unknown 2", "+ 162 s1 consume p2-2 @0/2", "+ 9000 h phase drain", "+ 9001 p1 sentinel 1",

@@ -120,9 +120,6 @@ const (
 	NoteAppWaitCut = "app-wait-cut" // the long wait Pos, which is outage, hold, poison, recovery or drain, was ended after Defer ns instead of Size s; Text says why
 )
 
-// NotWaitedFor is the text of the unknown outcome of a send that a producer repeats on purpose.
-const NotWaitedFor = "not waited for"
-
 // What an application promises about the number of effects of one input.
 const (
 	EffectsAtLeastOnce = "at-least-once"

@@ -45,8 +45,6 @@
 // gets the messages that the topic has stored.
 package history
 
-import "strings"
-
 // Kind is the type of an event, stored in the line's "ev" key.
 type Kind string
 
@@ -86,13 +84,6 @@ const InvariantNeighbours = "neighbours"
 // WatchedResources is the Text of a NoteWatched that records a measurement of a broker's
 // descriptors and disk use from outside.
 const WatchedResources = "resources"
-
-// IsAbort reports whether the Text of a Fail event says that the send's transaction was not
-// committed: it is "aborted", starts with "not committed", or speaks of an aborted transaction.
-func IsAbort(text string) bool {
-	text = strings.ToLower(text)
-	return text == "aborted" || strings.HasPrefix(text, "not committed") || strings.Contains(text, "transaction") && strings.Contains(text, "abort")
-}
 
 // AckDuplicate is the Event.What of an Ack for which the target stored nothing, because it
 // recognized the idempotency key of an earlier send.
@@ -211,14 +202,14 @@ type Event struct {
 	// entries in the broker's lookup tables.
 	Held int `json:"held,omitempty"`
 
-	What string `json:"what,omitempty"` // name of the phase, fault kind or note
+	What string `json:"what,omitempty"` // name of the phase, fault kind or note; for fail and unknown, the cause
 	// Target is the process or address that a fault or note is about. In a consume, finish
 	// or requeue event, it is the broker that delivered the message.
 	Target string `json:"target,omitempty"`
 	Peer   string `json:"peer,omitempty"` // for a fault on a network link, the end opposite Target
 	Edge   string `json:"edge,omitempty"` // for a fault event, EdgeEffective (start) or EdgeEnded
 	Ref    int    `json:"ref,omitempty"`  // for a fault event, the fault's number in the plan, from 1
-	Text   string `json:"text,omitempty"` // human-readable reason or error; for fail and unknown it starts with the target's upper-case error code, if any
+	Text   string `json:"text,omitempty"` // human-readable reason or error
 }
 
 // Before orders events of different streams: by time, then source, then

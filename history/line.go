@@ -91,9 +91,11 @@ func appendString(dst []byte, s string) []byte {
 // spelling of an event: keys in any order, white space, escapes, null for an absent
 // field, and whole numbers such as 1.0 or 1e9. Keys that start with "x-" are ignored.
 // An unknown or repeated key, a value of another type, an unknown ev, a negative
-// number and a missing seq, t, src or ev are errors that name the key.
+// number and a missing seq, t, src or ev are errors that name the key. A fail or
+// unknown line without a cause gets one from its text.
 func ParseLine(line []byte) (Event, error) {
 	o, err := read(line)
+	o.event.completeCause()
 	return o.event, err
 }
 

@@ -149,7 +149,11 @@ func (w *world) traceClientEffect(now int64, p *process, e *workload.Effect) {
 func (w *world) hashHistory(e *history.Event) {
 	w.trace.text(string(e.Ev))
 	w.trace.text(e.ID)
-	w.trace.text(e.What)
+	what := e.What
+	if e.Ev == history.Fail || e.Ev == history.Unknown {
+		what = "" // A send's cause follows from its client's input, as its text does.
+	}
+	w.trace.text(what)
 	w.trace.text(e.Pos)
 	w.trace.text(e.Sum)
 }

@@ -27,7 +27,7 @@ func (p *Producer) sendSecondCopies(now int64, fx *Effects) {
 			continue
 		}
 		m.awaitsCopy = false
-		p.recorder.write(now, history.Event{Ev: history.Unknown, ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic, Text: history.NotWaitedFor}, fx)
+		p.recorder.write(now, history.Event{Ev: history.Unknown, ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic, What: history.CauseNotWaitedFor, Text: "not waited for"}, fx)
 		p.send(now, []*outgoing{m}, fx)
 		for _, response := range m.withheld {
 			p.handleOutcome(now, response, fx)
@@ -42,7 +42,7 @@ func (p *Producer) skip(now int64, count int, fx *Effects) {
 		m := &outgoing{id: ID{Producer: p.number, Counter: p.highest}, try: 1}
 		fx.add(Effect{Kind: FxState, Line: ProducerLine{ID: m.id}.AppendTo(nil)})
 		p.recorder.write(now, history.Event{Ev: history.Attempt, ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic}, fx)
-		p.recorder.write(now, history.Event{Ev: history.Fail, ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic, Text: "not sent, to reach the next key"}, fx)
+		p.recorder.write(now, history.Event{Ev: history.Fail, ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic, What: history.CauseOther, Text: "not sent, to reach the next key"}, fx)
 		p.giveUp(now, m, fx)
 	}
 }

@@ -63,6 +63,10 @@ type Event struct {
 	// requeue the deliveries from the lost connection.
 	Answerable bool
 
+	// Cause says why an EvFail or EvUnknown happened, as one of the Cause… constants of package
+	// history. Text is only for people.
+	Cause string
+
 	// Duplicate is set on an EvAck if the broker had already stored the message.
 	Duplicate bool
 }

@@ -380,7 +380,7 @@ func (p *Producer) handleOutcome(now int64, e Event, fx *Effects) {
 	if !waits && (e.Kind == EvUnknown || !p.wasSent(e, m)) {
 		return
 	}
-	line := history.Event{ID: e.ID.String(), Try: e.Try, Topic: p.cfg.Topic, Text: e.Text}
+	line := history.Event{ID: e.ID.String(), Try: e.Try, Topic: p.cfg.Topic, What: e.Cause, Text: e.Text}
 	switch e.Kind {
 	case EvAck:
 		line.Ev, line.Text, line.Pos = history.Ack, "", e.Position

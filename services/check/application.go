@@ -128,7 +128,7 @@ func (a *application) observe(r *run, e *history.Event) error {
 		a.refusal = e.Text
 	case e.Ev == history.Unknown:
 		a.refusal = e.Text
-		in.doubled = in.doubled || e.Text == history.NotWaitedFor
+		in.doubled = in.doubled || e.What == history.CauseNotWaitedFor
 	case e.Ev == history.Consume:
 		in.delivered = true
 		a.progress.check.delivered(in, e.T)

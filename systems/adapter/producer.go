@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"pestle/history"
 	"pestle/history/stream"
 	"pestle/systems/target"
 	"pestle/workload"
@@ -43,6 +44,18 @@ func (r refusal) Unwrap() error { return r.error }
 
 // Refused marks err as the error of a send that definitely had no effect.
 func Refused(err error) error { return refusal{err} }
+
+// caused wraps the error of a send whose cause is known.
+type caused struct {
+	error
+	cause string
+}
+
+func (c caused) Unwrap() error { return c.error }
+
+// Because gives the error of a send one of the Cause… constants of package history. An error
+// without one has history.CauseOther.
+func Because(cause string, err error) error { return caused{err, cause} }
 
 // producer is the workload.Client of a producer.
 type producer struct {
@@ -127,9 +140,9 @@ func (s *send) expire() {
 	case s.reported:
 		return
 	case s.begun:
-		s.reportOutcome(workload.EvUnknown, "no answer in time", nil)
+		s.reportOutcome(workload.EvUnknown, history.CauseOther, "no answer in time", nil)
 	default:
-		s.reportOutcome(workload.EvFail, fmt.Sprintf("not sent: %d other sends are still waiting for a response", maxConcurrent), nil)
+		s.reportOutcome(workload.EvFail, history.CauseOther, fmt.Sprintf("not sent: %d other sends are still waiting for a response", maxConcurrent), nil)
 	}
 	s.late = true
 }
@@ -140,22 +153,26 @@ func (s *send) end(positions []string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.timer.Stop()
-	kind, text := workload.EvAck, ""
-	if s.duplicate = errors.Is(err, ErrDuplicate); err != nil && !s.duplicate {
-		kind, text = workload.EvUnknown, err.Error()
+	s.duplicate = errors.Is(err, ErrDuplicate)
+	kind, cause, text := workload.EvAck, "", ""
+	if err != nil && !s.duplicate {
+		kind, cause, text = workload.EvUnknown, history.CauseOther, err.Error()
+		if known, ok := errors.AsType[caused](err); ok {
+			cause = known.cause
+		}
 		if _, sure := errors.AsType[refusal](err); sure {
 			kind = workload.EvFail
 		}
 	}
 	if !s.reported || s.late && kind != workload.EvUnknown {
-		s.reportOutcome(kind, text, positions)
+		s.reportOutcome(kind, cause, text, positions)
 	}
 }
 
-func (s *send) reportOutcome(kind workload.EventKind, text string, positions []string) {
+func (s *send) reportOutcome(kind workload.EventKind, cause, text string, positions []string) {
 	s.reported = true
 	for i, one := range s.Sends {
-		e := workload.Event{Kind: kind, ID: one.ID, Try: one.Try, Text: text, Duplicate: s.duplicate}
+		e := workload.Event{Kind: kind, ID: one.ID, Try: one.Try, Cause: cause, Text: text, Duplicate: s.duplicate}
 		if i < len(positions) {
 			e.Position = positions[i]
 		}

@@ -148,7 +148,11 @@ func (c *Client) publish(ctx context.Context, e workload.Effect) ([]string, erro
 		}
 		return r
 	}, nil)
-	if answer, ok := errors.AsType[*CallError](err); ok && answer.Refused || errors.Is(err, ErrNotSent) {
+	answer, answered := errors.AsType[*CallError](err)
+	if answered {
+		err = adapter.Because(answer.Cause, err)
+	}
+	if answered && answer.Refused || errors.Is(err, ErrNotSent) {
 		return nil, adapter.Refused(err)
 	}
 	if err == nil && a.Duplicate {

@@ -18,7 +18,8 @@ var errClosed = errors.New("the client program was stopped")
 // CallError is an error that the program gave as its answer to a request.
 type CallError struct {
 	Text    string
-	Refused bool // the request certainly had no effect
+	Refused bool   // the request certainly had no effect
+	Cause   string // see Answer.Cause
 }
 
 func (e *CallError) Error() string { return e.Text }

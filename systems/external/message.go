@@ -123,6 +123,7 @@ type Answer struct {
 	ID      *int64  `json:"id"`
 	Error   *string `json:"error"`   // nil if the request succeeded
 	Refused bool    `json:"refused"` // the failed request certainly had no effect
+	Cause   string  `json:"cause"`   // why a send failed, as one of the Cause… constants of package history; optional
 
 	// The answer to hello.
 	Protocol int      `json:"protocol"`

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"pestle/history"
 )
 
 const (
@@ -30,6 +32,9 @@ var (
 	validPosition = regexp.MustCompile(`^[0-9A-Za-z/._:-]{1,128}$`)
 	logPosition   = regexp.MustCompile(`^[0-9]{1,9}/[0-9]{1,18}$`)
 )
+
+// causes are the values of "cause" in an answer.
+var causes = []string{history.CauseErrorCode, history.CauseAborted, history.CauseAbortedByTarget, history.CauseOther}
 
 // parse decodes one line of a program's output. It makes the checks that do not depend on
 // the request.
@@ -53,6 +58,8 @@ func parse(line []byte) (Answer, error) {
 		return a, fmt.Errorf(`an event has "round": %d; it may be at most %d`, a.Round, maxCount)
 	case a.Refused && a.Error == nil:
 		return a, errors.New(`an answer has "refused" but no "error"`)
+	case a.Cause != "" && !slices.Contains(causes, a.Cause):
+		return a, fmt.Errorf(`an answer has "cause": %.40q; write one of %s`, a.Cause, strings.Join(causes, ", "))
 	}
 	return a, nil
 }

@@ -150,7 +150,7 @@ func (p *Pipe) call(ctx, queued context.Context, build func() Request, take func
 			return Answer{}, fmt.Errorf("the client program did not answer %s in time: %w", r.Op, ctx.Err())
 		case a := <-c.answer:
 			if a.Error != nil {
-				return a, &CallError{Text: cmp.Or(excerpt([]byte(*a.Error)), "an error without a text"), Refused: a.Refused}
+				return a, &CallError{Text: cmp.Or(excerpt([]byte(*a.Error)), "an error without a text"), Refused: a.Refused, Cause: a.Cause}
 			}
 			return a, nil
 		case <-p.failed:

@@ -61,6 +61,7 @@ func TestBadLinesBreakTheProtocol(t *testing.T) {
 		{send, `{"id":"2"}`, `"id" has a JSON string where the protocol has a whole number`},
 		{send, `{"id":9}`, "request 9, which Pestle never sent"},
 		{send, `{"id":1}`, "request 1 twice"},
+		{send, `{"id":2,"error":"x","cause":"busy"}`, `"cause": "busy"; write one of error-code`},
 		{send, `{"id":2,"refused":true}`, `"refused" but no "error"`},
 		{send, `{"id":2,"positions":[]}`, "0 positions for 1 bodies"},
 		{send, `{"id":2,"positions":["1","2"]}`, "2 positions for 1 bodies"},

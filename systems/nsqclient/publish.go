@@ -3,6 +3,7 @@ package nsqclient
 import (
 	"slices"
 
+	"pestle/history"
 	"pestle/workload"
 )
 
@@ -20,7 +21,7 @@ func (c *Client) send(now int64, e *workload.Effect, fx *Effects) {
 	s := &send{Effect: *e}
 	switch l := c.current; l.state {
 	case Disconnected, Backoff, Fatal:
-		s.report(workload.EvFail, "not sent: "+l.name()+": "+l.reason, fx)
+		s.report(workload.EvFail, history.CauseOther, "not sent: "+l.name()+": "+l.reason, fx)
 		return
 	case Ready:
 		l.publish(s)
@@ -83,20 +84,20 @@ func (l *link) publishWaiting() {
 }
 
 // report sends the workload one outcome event for each message of the send.
-func (s *send) report(kind workload.EventKind, text string, fx *Effects) {
+func (s *send) report(kind workload.EventKind, cause, text string, fx *Effects) {
 	for _, one := range s.Sends {
-		fx.report(workload.Event{Kind: kind, ID: one.ID, Try: one.Try, Text: text})
+		fx.report(workload.Event{Kind: kind, ID: one.ID, Try: one.Try, Cause: cause, Text: text})
 	}
 }
 
 // handleResponse reports the broker's response to a publish, which is identified by its
 // request number (ticket). After the send's deadline, it reports only a definite outcome.
-func (l *link) handleResponse(ticket uint64, kind workload.EventKind, text string, fx *Effects) {
+func (l *link) handleResponse(ticket uint64, kind workload.EventKind, cause, text string, fx *Effects) {
 	for i, s := range l.sends {
 		if s.link == l && s.ticket == ticket {
 			l.sends = append(l.sends[:i], l.sends[i+1:]...)
 			if !s.late || kind != workload.EvUnknown {
-				s.report(kind, text, fx)
+				s.report(kind, cause, text, fx)
 			}
 			return
 		}
@@ -112,12 +113,12 @@ func (c *Client) expireSends(now int64, fx *Effects) {
 		switch {
 		case s.late || now < s.Deadline:
 		case s.link == nil:
-			s.report(workload.EvFail, "not sent: no connection in time", fx)
+			s.report(workload.EvFail, history.CauseOther, "not sent: no connection in time", fx)
 			continue
 		default:
 			s.late = true
 			hangs = hangs || s.link == c.current
-			s.report(workload.EvUnknown, "no answer in time", fx)
+			s.report(workload.EvUnknown, history.CauseOther, "no answer in time", fx)
 		}
 		kept = append(kept, s)
 	}
@@ -134,9 +135,9 @@ func (c *Client) abandon(now int64, l *link, fx *Effects) {
 	for _, s := range c.sends {
 		switch {
 		case s.link == l && !s.late:
-			s.report(workload.EvUnknown, "connection lost: "+l.reason, fx)
+			s.report(workload.EvUnknown, history.CauseOther, "connection lost: "+l.reason, fx)
 		case s.link == nil && c.current == l:
-			s.report(workload.EvFail, "not sent: "+l.name()+": "+l.reason, fx)
+			s.report(workload.EvFail, history.CauseOther, "not sent: "+l.name()+": "+l.reason, fx)
 		case s.link != l:
 			kept = append(kept, s)
 		}
@@ -159,7 +160,7 @@ func (c *Client) rotateFrom(now int64, l *link, fx *Effects) {
 	c.current.close(now, "an answer is overdue", fx)
 	c.sends = slices.DeleteFunc(c.sends, func(s *send) bool {
 		if s.link == c.current && !s.late { // report it now: request numbers restart on the next connection
-			s.report(workload.EvUnknown, "connection lost: an answer is overdue", fx)
+			s.report(workload.EvUnknown, history.CauseOther, "connection lost: an answer is overdue", fx)
 		}
 		return s.link == c.current
 	})

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"pestle/broker/nsq"
+	"pestle/history"
 	"pestle/workload"
 )
 
@@ -28,7 +29,7 @@ func (l *link) read(now int64, data []byte, fx *Effects) {
 		case nsq.NoticeCloseWait:
 			l.advance(now, ended, fx)
 		case nsq.NoticePublished:
-			l.handleResponse(n.Ticket, workload.EvAck, "", fx)
+			l.handleResponse(n.Ticket, workload.EvAck, "", "", fx)
 		case nsq.NoticeDelivered:
 			l.deliver(&n, fx)
 		case nsq.NoticeRefused:
@@ -52,7 +53,7 @@ func (l *link) deliver(n *nsq.Notice, fx *Effects) {
 // handleError handles a fatal error frame from the broker and drops the connection.
 func (l *link) handleError(now int64, ticket uint64, frame string, fx *Effects) {
 	if ticket != 0 {
-		l.handleResponse(ticket, Outcome(frame), frame, fx)
+		l.handleResponse(ticket, Outcome(frame), history.CauseErrorCode, frame, fx)
 	} else if Outcome(frame) == workload.EvFail {
 		l.denials++
 	}

@@ -68,7 +68,7 @@ func (c *clients) send(ctx context.Context, t *topic) (err error) {
 		Kind: workload.FxSend, Topic: t.name, Sends: []workload.Send{{ID: id, Try: 1, Body: body}}, Deadline: stream.Now() + c.plan.Timeout,
 	})
 	outcome, e := awaitOutcome(ctx, t.producer, id)
-	c.log.write(p.Name, history.Event{Ev: outcome, ID: id.String(), Try: 1, Topic: t.name, Pos: e.Position, Text: e.Text})
+	c.log.write(p.Name, history.Event{Ev: outcome, ID: id.String(), Try: 1, Topic: t.name, Pos: e.Position, What: e.Cause, Text: e.Text})
 	if outcome != history.Ack {
 		return errors.New(e.Text)
 	}
@@ -85,7 +85,7 @@ func awaitOutcome(ctx context.Context, conn *connection, id workload.ID) (histor
 	for {
 		e, ok := conn.next(ctx)
 		if !ok {
-			return history.Unknown, workload.Event{Text: "no answer"}
+			return history.Unknown, workload.Event{Cause: history.CauseOther, Text: "no answer"}
 		}
 		if outcome := outcomes[e.Kind]; outcome != "" && e.ID == id {
 			return outcome, e

@@ -16,6 +16,7 @@ import (
 	"github.com/segmentio/kafka-go/protocol"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"pestle/history"
 	"pestle/systems/adapter"
 	"pestle/workload"
 )
@@ -173,5 +174,6 @@ func withErrorName(err error) error {
 	if !errors.As(err, &code) {
 		return err
 	}
-	return fmt.Errorf("%s %w", strings.ToUpper(strings.ReplaceAll(code.Title(), " ", "_")), err)
+	name := strings.ToUpper(strings.ReplaceAll(code.Title(), " ", "_"))
+	return adapter.Because(history.CauseErrorCode, fmt.Errorf("%s %w", name, err))
 }

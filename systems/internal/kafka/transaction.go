@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"pestle/history"
 	"pestle/history/stream"
 	"pestle/systems/adapter"
 	"pestle/workload"
@@ -88,12 +89,12 @@ func (t *transactor) publish(ctx context.Context, e workload.Effect) (positions 
 	}
 	t.joined = nil
 	if t.began++; t.began%abortEvery == 0 {
-		return nil, adapter.Refused(t.abort(ctx, e))
+		return nil, adapter.Refused(adapter.Because(history.CauseAborted, t.abort(ctx, e)))
 	}
 	writes, err := t.writeAll(ctx, e)
 	if err != nil {
 		t.registered = false
-		return nil, adapter.Refused(fmt.Errorf("not committed: %w", err))
+		return nil, adapter.Refused(adapter.Because(history.CauseAborted, fmt.Errorf("not committed: %w", err)))
 	}
 	for _, w := range writes {
 		w.At, positions = stream.Now(), append(positions, w.Position)

@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 
 	wire "pestle/broker/nsq"
+	"pestle/history"
 	"pestle/internal/direct"
 	"pestle/systems/adapter"
 	"pestle/systems/internal/secure"
@@ -160,10 +161,10 @@ func outcome(answer *http.Response) error {
 		return err
 	}
 	var body struct{ Message string }
-	if json.Unmarshal(text, &body) != nil {
-		body.Message = answer.Status
+	err = errors.New(answer.Status)
+	if json.Unmarshal(text, &body) == nil && body.Message != "" {
+		err = adapter.Because(history.CauseErrorCode, errors.New(body.Message))
 	}
-	err = errors.New(body.Message)
 	code, _, _ := strings.Cut(body.Message, " ")
 	if answer.StatusCode < http.StatusInternalServerError || !wire.Code(code).Info().Unknown {
 		return adapter.Refused(err)

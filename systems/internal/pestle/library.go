@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"pestle/client"
+	"pestle/history"
 	"pestle/systems/adapter"
 	"pestle/systems/internal/secure"
 	"pestle/systems/target"
@@ -99,6 +100,9 @@ func (l *library) publish(ctx context.Context, e workload.Effect) ([]string, err
 		m.IdempotencyKey = e.Sends[0].ID.String()
 	}
 	receipt, err := l.producer.Publish(ctx, m)
+	if _, ok := errors.AsType[*client.BrokerError](err); ok {
+		err = adapter.Because(history.CauseErrorCode, err)
+	}
 	if errors.Is(err, client.ErrNotStored) {
 		err = adapter.Refused(err)
 	} else if receipt.Duplicate {

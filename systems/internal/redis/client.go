@@ -10,6 +10,7 @@ import (
 
 	"github.com/gomodule/redigo/redis"
 
+	"pestle/history"
 	"pestle/history/stream"
 	"pestle/systems/adapter"
 	"pestle/systems/internal/secure"
@@ -70,6 +71,9 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 			return positions, nil
 		}
 		p.turn.CompareAndSwap(turn, turn+1)
+		if answered(err) && !errors.Is(err, errNoStream) {
+			err = adapter.Because(history.CauseErrorCode, err)
+		}
 		if !refused(err) {
 			return nil, err
 		}

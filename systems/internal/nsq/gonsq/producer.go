@@ -7,6 +7,7 @@ import (
 
 	"github.com/nsqio/go-nsq"
 
+	"pestle/history"
 	"pestle/systems/adapter"
 	"pestle/systems/nsqclient"
 	"pestle/workload"
@@ -63,7 +64,12 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) ([]string, er
 // connected" error stays unknown, because the publish may have been written to the previous
 // connection.
 func outcome(err error) error {
-	if frame, ok := errors.AsType[nsq.ErrProtocol](err); ok && nsqclient.Outcome(frame.Reason) == workload.EvFail {
+	frame, ok := errors.AsType[nsq.ErrProtocol](err)
+	if !ok {
+		return err
+	}
+	err = adapter.Because(history.CauseErrorCode, err)
+	if nsqclient.Outcome(frame.Reason) == workload.EvFail {
 		return adapter.Refused(err)
 	}
 	return err
