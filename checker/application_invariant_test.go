@@ -38,7 +38,7 @@ func TestApplicationInvariant(t *testing.T) {
 	const byCrash, byDeployment = "fail; crash breaks the invariant; ", "fail; deployment breaks the invariant; "
 	redelivered := []string{"+ 3450 h app-handled target=application-1 id=producer-1-2"}
 	scanned := append(slices.Clone(redelivered), "+ 3451 h app-handled target=application-1 id=producer-1-3")
-	doubled := []string{"+ 20100 p1 attempt 6", "+ 20101 p1 unknown 6 text=not,waited,for", "+ 20200 h app-effect id=producer-1-6"}
+	doubled := []string{"+ 20100 p1 attempt 6", "+ 20101 p1 unknown 6 what=not-waited-for", "+ 20200 h app-effect id=producer-1-6"}
 	for name, c := range map[string]struct {
 		checks string
 		edits  []string

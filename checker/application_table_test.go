@@ -113,7 +113,7 @@ func TestPromisesByClass(t *testing.T) {
 		foundAs           = func(how string) []string {
 			return []string{"+ 59999 h app-located id=producer-1-2 text=jobs pos=" + how}
 		}
-		sentTwice   = []string{"+ 4000 p1 attempt 9", "+ 4001 p1 unknown 9 text=not,waited,for", "+ 4002 p1 attempt 9 try=2", "+ 4003 p1 ack 9 try=2", "+ 4100 h app-effect id=producer-1-9", "+ 4200 h app-effect id=producer-1-9"}
+		sentTwice   = []string{"+ 4000 p1 attempt 9", "+ 4001 p1 unknown 9 what=not-waited-for", "+ 4002 p1 attempt 9 try=2", "+ 4003 p1 ack 9 try=2", "+ 4100 h app-effect id=producer-1-9", "+ 4200 h app-effect id=producer-1-9"}
 		lastOfCrash = []string{"+ 1600 p1 attempt 9", "+ 1601 p1 ack 9"}
 	)
 	for _, test := range []struct {

@@ -51,6 +51,9 @@ func (s script) events(t testing.TB) []history.Event {
 		if err != nil {
 			t.Fatalf("script line %q: %v", line, err)
 		}
+		if e.What == "" && (e.Ev == history.Fail || e.Ev == history.Unknown) {
+			e.What = history.CauseOther
+		}
 		list = append(list, e)
 		if (e.Ev == history.Consume || e.What == history.NoteMalformed) && !answered(words, lines[i+1:]) {
 			e.Ev, e.What, e.Attempts, e.Size, e.Sum, e.Held, e.Text = history.Finish, "", 0, 0, "", 0, ""
