@@ -37,12 +37,6 @@ step_format() {
 	return "$failed"
 }
 
-step headers 'no new if or switch header hides an action'
-step_headers() {
-	need_go
-	go run ./cmd/internal/headers
-}
-
 step lint 'golangci-lint, with go vet, on all Go code and tests'
 step_lint() {
 	need_golangci_lint

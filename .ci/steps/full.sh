@@ -11,7 +11,6 @@ step_long_tests() {
 
 step long-compat 'compat at its full size'
 step_long_compat() {
-	local compat_limit=45m # it may have to build each release
 	PESTLE_TEST_FULL=1 step_compat
 }
 

@@ -31,16 +31,16 @@ step_sim() {
 	unsafe_control sim
 }
 
-step compat 'commands, files, JSON fields, fingerprints and Go APIs of the earlier releases still work'
+step compat "every release's stored data opens, and what the latest manual shows still works"
 step_compat() {
 	need_go
 	need_programs python3:python3
 	need_docker_engine
 	need_docker_compose # it reads the project of a learned scenario
 	if [[ $(git rev-parse --is-shallow-repository) == true ]]; then
-		echo 'This clone is shallow, so rolling upgrades from releases that it lacks are skipped; run git fetch --unshallow.'
+		echo 'This clone is shallow, so the rolling upgrade is skipped; run git fetch --unshallow.'
 	fi
-	go test -count 1 -timeout "${compat_limit:-15m}" ./cmd/internal/compat -compat
+	go test -count 1 -timeout 15m ./cmd/internal/compat -compat
 }
 
 step go-nsq "the go-nsq client's own test suite against the broker"

@@ -31,7 +31,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # the steps compat and headers read earlier releases
+          fetch-depth: 0 # the step compat builds the latest release
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
         with:

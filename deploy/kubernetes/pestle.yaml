@@ -108,7 +108,7 @@ spec:
                   matchLabels: {app.kubernetes.io/name: pestle}
       containers:
         - name: pestled
-          image: pestle:0.9.0-dev
+          image: pestle:0.10.0-dev
           command: [/pestled]
           args:
             - broker

@@ -54,7 +54,7 @@ var brokerRequests = []string{
 	"POST /pub?topic=no*name body",
 	"POST /channel/pause?topic=missing&channel=c",
 	"POST /channel/pause?topic=kept&channel=missing",
-	unknownRoute,
+	"GET /no-such-route",
 
 	"POST /topic/create?topic=split&partitions=2",
 	"POST /channel/create?topic=split&channel=c",
@@ -107,8 +107,6 @@ var brokerCommands = []string{
 	"cluster ready",
 }
 
-const unknownRoute = "GET /no-such-route"
-
 // addBroker starts a broker and records its HTTP routes, metrics and TCP responses. The
 // broker's data stays in dir.
 func (f Facts) addBroker(p Program, dir string) (err error) {
@@ -131,9 +129,6 @@ func (f Facts) addBroker(p Program, dir string) (err error) {
 		errs = append(errs, f.addRoute(s, line))
 	}
 	for _, line := range brokerCommands {
-		if words := strings.Fields(line); f["command pestle "+words[0]+" "+words[1]] == "" {
-			continue
-		}
 		out := p.Run(dir, line+" --json --http "+s.http)
 		if f["exit pestle "+line+" --json"] = strconv.Itoa(out.Code); out.Code == 0 {
 			errs = append(errs, f.addFields("pestle "+line, out.JSON()))
@@ -146,9 +141,6 @@ func (f Facts) addRoute(s *server, line string) error {
 	status, body, err := s.request(line)
 	if err != nil {
 		return err
-	}
-	if bytes.Contains(body, []byte(`"NOT_FOUND"`)) && line != unknownRoute {
-		return nil // this release does not have the route, so there is nothing to record
 	}
 	answer := strconv.Itoa(status)
 	var refusal struct{ Message string }

@@ -61,7 +61,7 @@ func (r *release) checkCampaigns(t *testing.T) {
 	}
 	// Releases without the pestle gate command did not record every measurement that
 	// gate.yaml requires.
-	if r.facts["command pestle gate"] != "" {
+	if r.has("decision") {
 		r.run(dir, "gate --policy gate.yaml campaigns/green campaigns/red", 0)
 	}
 	r.run(dir, "gate --policy strict.yaml campaigns/green", 0)
@@ -92,7 +92,7 @@ type historyLine struct {
 func (r *release) checkHistory(t *testing.T) {
 	dir := r.unpack(t, storedPart)
 	folders := []string{"campaigns"}
-	if r.facts["command pestle history"] != "" {
+	if r.has("campaigns/history.db") {
 		folders = append(folders, "database")
 		if err := os.Mkdir(filepath.Join(dir, "database"), 0o755); err != nil {
 			t.Fatal(err)

@@ -40,23 +40,14 @@ func findCauses(p Program, scratch string) ([]Cause, error) {
 	for _, name := range names {
 		others = append(others, Cause{Property: "invariants", Cause: name})
 	}
-	// No checker test triggers these two violation causes. Assume that a release can report
-	// one if its history package defines the event for it.
-	events, err := os.ReadFile(filepath.Join(p.Source, "history", "event.go"))
-	for word, c := range map[string]Cause{
-		`"neighbours"`: {Property: "invariants", Cause: "neighbours"},
-		`"absent"`:     {Property: "comes-back", Cause: "a broker absent"},
-	} {
-		if bytes.Contains(events, []byte(word)) {
-			others = append(others, c)
-		}
-	}
+	// No checker test triggers these two causes.
+	others = append(others, Cause{Property: "invariants", Cause: "neighbours"}, Cause{Property: "comes-back", Cause: "a broker absent"})
 	for _, other := range others {
 		if !slices.ContainsFunc(causes, func(c Cause) bool { return c.String() == other.String() }) {
 			causes = append(causes, other)
 		}
 	}
-	return causes, err
+	return causes, nil
 }
 
 func (c Cause) String() string { return c.Property + ": " + c.Cause }
@@ -84,15 +75,13 @@ func harvestCauses(p Program, scratch, dir string) error {
 	if err != nil {
 		return err
 	}
-	_, parameter, _ := strings.Cut(string(original), "func (c *Checker) Observe(e ")
-	parameter, _, _ = strings.Cut(parameter, ")")
 	changed := strings.NewReplacer(
 		"func (c *Checker) Observe(", "func (c *Checker) compatObserve(",
 		"func (c *Checker) Verdict(", "func (c *Checker) compatVerdict(",
 		"type Checker struct {", "type Checker struct {\ncompatEvents []history.Event\ncompatUnusable bool",
 	).Replace(string(original))
 	files := map[string]string{}
-	for name, text := range map[string]string{"checker.go": changed, "compat.go": strings.Replace(string(wrappers), "(e EVENT)", "(e "+parameter+")", 1)} {
+	for name, text := range map[string]string{"checker.go": changed, "compat.go": string(wrappers)} {
 		files["checker/"+name] = filepath.Join(scratch, name)
 		if err = writeFile(files["checker/"+name], []byte(text)); err != nil {
 			return err

@@ -19,9 +19,6 @@ import (
 // addPythonAPI records the public names of the Python client, with their signatures.
 func (f Facts) addPythonAPI(p Program) error {
 	dir := filepath.Join(p.Source, "client", "python")
-	if !exists(dir) {
-		return nil
-	}
 	return f.addPrinted(dir, "python3", "-B", filepath.Join(p.Testdata, "probe", "python_api.py"))
 }
 
@@ -34,10 +31,12 @@ func (f Facts) addPrinted(dir, program string, arguments ...string) error {
 	return nil
 }
 
-// writeClients copies the source of the release's client libraries beside the programs that use
-// them, so that the tests need no git history.
+// writeClients copies the source of a build's client libraries beside the programs that use them.
 func writeClients(p Program, dir string) error {
 	library := filepath.Join(dir, "go-client", "pestle")
+	if err := errors.Join(os.RemoveAll(library), os.RemoveAll(filepath.Join(dir, "python-client", "pestle"))); err != nil {
+		return err
+	}
 	if out := execute(dir, filepath.Join(p.Source, ".ci", "go-client"), library); out.Code != 0 {
 		return fmt.Errorf("copy the Go client: %v", out)
 	}
@@ -49,7 +48,7 @@ func writeClients(p Program, dir string) error {
 	)
 }
 
-// readGoClient records what a program with the release's Go client gets from the broker.
+// readGoClient records what a program with the Go client in dir gets from the broker.
 func readGoClient(p Program, dir string) (Facts, error) {
 	service := filepath.Join(dir, "service")
 	if err := goBuild(dir, dir, nil, service, "."); err != nil {

@@ -25,23 +25,24 @@ const (
 // Flags for journal files that soon end, and for files that hold all later entries.
 const smallFiles, largeFiles = "--journal-file-size 65536 --log-bytes 2048", "--journal-file-size 1048576"
 
-// writeCluster makes a release's cluster use every feature that stores something, up to the
-// given feature level. It leaves the data directories of the killed nodes in dir/cluster, a
-// backup in dir/backup, and from level 3 on a backup of those directories in dir/offline-backup.
+// recordedLevel is the highest feature level that useFeatures knows.
+const recordedLevel = 4
+
+// writeCluster makes a release's cluster use every feature that stores something. It leaves the data
+// directories of the killed nodes in dir/cluster, a backup in dir/backup, and a backup of those
+// directories in dir/offline-backup.
 //
 // Each feature is used twice. The topics "early-…" end up in checkpoints, and node 4 gets them
 // in snapshots. The topics "late-…" exist only as log entries, which node 4 has missed.
-func writeCluster(p Program, dir string, level int) error {
-	c := foundCluster(p, filepath.Join(dir, "cluster"), level)
+func writeCluster(p Program, dir string) error {
+	c := foundCluster(p, filepath.Join(dir, "cluster"))
 	useFeatures(c, "early")
 	script{c, "early-large"}.largeMessage()
 	script{c, "early-churn"}.churn()
 	c.addAndRemove()
-	if level >= 3 {
-		c.beginReplacement(4, 6)
-		script{c, "early-churn"}.churn() // puts the replacement into checkpoints
-		c.settle()
-	}
+	c.beginReplacement(4, 6)
+	script{c, "early-churn"}.churn() // puts the replacement into checkpoints
+	c.settle()
 	members := c.running()
 	if !strings.Contains(c.kill(4), "installed snapshot") {
 		c.fail(errors.New("node 4 joined without a snapshot"))
@@ -49,17 +50,16 @@ func writeCluster(p Program, dir string, level int) error {
 	c.kill(members...)
 
 	c.start(largeFiles, members...)
-	if c.settle(); level >= 3 {
-		c.call(1, "DELETE /cluster/replace?node=4", "")
-		c.settle()
-		c.replace(5, 3, largeFiles)
-		c.beginReplacement(4, 7)
-	}
+	c.settle()
+	c.call(1, "DELETE /cluster/replace?node=4", "")
+	c.settle()
+	c.replace(5, 3, largeFiles)
+	c.beginReplacement(4, 7)
 	c.kill(4)
 	useFeatures(c, "late")
 	c.settle()
 	c.fail(writeFile(filepath.Join(dir, "backup", "cluster.backup"), c.call(1, "GET /backup", "")))
-	if c.close() == nil && level >= 3 {
+	if c.close() == nil {
 		c.fail(errors.Join(allowAccessRules(filepath.Join(dir, "backup")), allowAccessRules(filepath.Join(dir, "offline-backup"))))
 		c.run("broker backup ../offline-backup/cluster.backup --data-path 4 --data-path 1")
 	}
@@ -67,22 +67,17 @@ func writeCluster(p Program, dir string, level int) error {
 }
 
 // foundCluster starts three nodes, of which node 1 leads every group.
-func foundCluster(p Program, dir string, level int) *cluster {
-	founders, flags := []int{1, 2, 3}, smallFiles
-	if level >= 3 {
-		founders, flags = []int{1, 2, 5}, flags+" --cluster-number 9" // node 3 replaces node 5 later
-	}
+func foundCluster(p Program, dir string) *cluster {
+	founders := []int{1, 2, 5} // node 3 replaces node 5 later
 	c := newCluster(p, dir, founders...)
-	if level >= 3 {
-		c.fail(allowAccessRules(dir))
-	}
-	c.start(flags, founders...)
+	c.fail(allowAccessRules(dir))
+	c.start(smallFiles+" --cluster-number 9", founders...)
 	c.awaitHealth()
 	for _, id := range founders[1:] {
 		c.post(fmt.Sprint("/cluster/drain?node=", id), "")
 	}
 	c.settle()
-	c.await(fmt.Sprint("feature level ", level), func() bool { return c.level() >= level })
+	c.await(fmt.Sprint("feature level ", recordedLevel), func() bool { return c.level() >= recordedLevel })
 	return c
 }
 
@@ -114,12 +109,8 @@ func useFeatures(c *cluster, prefix string) {
 	on("paused").pauses()
 	on("reborn").deletion()
 	on("unread").publish(2, "")
-	if c.level() >= 3 {
-		useLevel3(c, prefix)
-	}
-	if c.level() >= 4 {
-		useLevel4(c, prefix)
-	}
+	useLevel3(c, prefix)
+	useLevel4(c, prefix)
 }
 
 // script uses features on one topic, through node 1.

@@ -1,6 +1,9 @@
 package compat
 
 import (
+	"cmp"
+	"errors"
+	"io/fs"
 	"maps"
 	"strings"
 	"testing"
@@ -72,21 +75,23 @@ func TestRecordingsShowEveryFeature(t *testing.T) {
 		"shared publish with the key used": "Duplicate:true",
 	}
 	maps.Copy(level4, level3)
-	for _, release := range must(Releases(testdata))(t) {
-		r := recordingOf(testdata, release)
-		facts := must(r.selectStored(must(r.readFacts(factsPart))(t)))(t)
-		if facts[hasLevel2] == "" {
+	levels := map[string]int{"0.3.0": 2, "0.4.0": 3}
+	for _, each := range must(listReleases(source))(t) {
+		release := each.Number
+		f, err := recordingOf(testdata, release).readFacts(contentsPart)
+		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		f := must(r.readFacts(contentsPart))(t)
+		f = must(f, err)(t)
+		level := cmp.Or(levels[release], recordedLevel)
 		wanted, copies := features, []string{"cluster", "backup"}
-		if facts[hasLevel3] != "" {
+		if level >= 3 {
 			wanted, copies = level3, append(copies, "offline-backup")
 			if got, want := f["cluster node 1 cluster"], `{"cluster_number":9,"Joining":[{"Node":7,"Replaces":4}]}`; got != want {
 				t.Errorf("%s: the cluster is %s, want %s", release, got, want)
 			}
 		}
-		if facts[hasLevel4] != "" {
+		if level >= 4 {
 			wanted = level4
 			if got := f["cluster node 1 members"]; !strings.Contains(got, `"Level":4`) {
 				t.Errorf("%s: the cluster is not at level 4: %s", release, got)

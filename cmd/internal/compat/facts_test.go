@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"path/filepath"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -39,20 +40,19 @@ func TestALimitMayOnlyBeRelaxed(t *testing.T) {
 	}
 }
 
-func TestAStructMayBeRenamedButKeepsItsFields(t *testing.T) {
-	release := Facts{"json-struct a.Old x": present, "json-struct a.Old y": present}
-	for name, c := range map[string]struct {
-		now  Facts
-		lost int
-	}{
-		"renamed":                    {Facts{"json-struct b.New x": present, "json-struct b.New y": present}, 0},
-		"renamed, a field dropped":   {Facts{"json-struct b.New x": present}, 2},
-		"another struct has a field": {Facts{"json-struct a.Old x": present, "json-struct b.New x": present, "json-struct b.New y": present}, 1},
-	} {
-		c.now.followRenames(release)
-		if lost := release.Lost(c.now); len(lost) != c.lost {
-			t.Errorf("%s: lost %v, want %d", name, lost, c.lost)
-		}
+func TestDocumentedFieldsAreNamedByTheirPath(t *testing.T) {
+	dir := t.TempDir()
+	page := "## a.json\n| `x`? | list of [object](#a-x) | y |\n### a: x\n| `n` | number | |\n| `next` | [object](#a-x) | |\n"
+	if err := writeFile(filepath.Join(dir, fieldsPage), []byte(page)); err != nil {
+		t.Fatal(err)
+	}
+	got := Facts{}
+	if err := got.addDocumentedFields(dir); err != nil {
+		t.Fatal(err)
+	}
+	want := Facts{"field a.json .x": "list of object", "field a.json .x.n": "number", "field a.json .x.next": "object"}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
 	}
 }
 
@@ -67,12 +67,9 @@ func TestFactsSurviveWritingAndReading(t *testing.T) {
 	}
 }
 
-func TestExceptionsCoverOnlyWhatTheyNameAndMustBeNeeded(t *testing.T) {
-	list := []exception{
-		{"r1", []string{"flag broker --tls-cert *", "flag broker --restored *"}, "a reason"},
-		{"r2", []string{"flag run --seed type"}, "a reason"},
-	}
-	unexcused, unneeded := applyExceptions(list, "r1", []Difference{{Key: "flag broker --tls-cert type"}, {Key: "flag run --seed type"}})
+func TestABreakCoversOnlyWhatItNamesAndMustBeNeeded(t *testing.T) {
+	differences := []Difference{{Key: "flag broker --tls-cert type"}, {Key: "flag run --seed type"}}
+	unexcused, unneeded := removeAllowed(differences, []string{"flag broker --tls-cert *", "flag broker --restored *"})
 	if diff := cmp.Diff([]string{"flag run --seed type"}, keys(unexcused)); diff != "" {
 		t.Error(diff)
 	}

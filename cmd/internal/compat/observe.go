@@ -15,16 +15,6 @@ import (
 	"sync"
 )
 
-// Releases lists the recorded releases.
-func Releases(testdata string) ([]string, error) {
-	entries, err := os.ReadDir(filepath.Join(testdata, "releases"))
-	var names []string
-	for _, e := range entries {
-		names = append(names, e.Name())
-	}
-	return names, err
-}
-
 // Observe runs a pestle binary and records its externally visible behaviour. The files that
 // the binary writes stay in dir/stored. If it returns an error, it also returns what it
 // could record.
@@ -43,7 +33,7 @@ func Observe(p Program, dir string) (Facts, error) {
 	}
 	return f, errors.Join(err, f.addConcurrently(
 		func(f Facts) error {
-			return errors.Join(f.addSchema(p.Source), f.addStructs(p.Source), f.addPythonAPI(p))
+			return errors.Join(f.addSchema(p.Source), f.addDocumentedFields(p.Source), f.addGoNames(p.Source), f.addPythonAPI(p))
 		},
 		func(f Facts) error { f.addPlanCodes(p, filepath.Join(dir, "scenarios")); return nil },
 		func(f Facts) error { return f.addBuiltIn(p, dir) },
@@ -67,17 +57,15 @@ func (f Facts) addConcurrently(parts ...func(Facts) error) error {
 	return errors.Join(errs...)
 }
 
+// releasedScenarios is the folder in which the facts about plans name the release's scenario files.
+const releasedScenarios = "scenarios"
+
 // addProbe records the binary's commands, flags and policy keys, and the plans that it
-// makes from the scenario files of every recorded release.
+// makes from the scenario files of the latest release.
 func (f Facts) addProbe(p Program, dir string) error {
-	releases, err := Releases(p.Testdata)
+	err := manualOf(p.Testdata).unpack(scenariosPart, filepath.Join(dir, releasedScenarios))
 	if err != nil {
 		return err
-	}
-	for _, r := range releases {
-		if err = recordingOf(p.Testdata, r).unpack(scenariosPart, filepath.Join(dir, r)); err != nil {
-			return err
-		}
 	}
 	if err = os.CopyFS(filepath.Join(dir, "inputs"), os.DirFS(filepath.Join(p.Testdata, "inputs"))); err != nil {
 		return err

@@ -24,14 +24,11 @@ type Program struct {
 	Testdata string // this package's testdata directory
 }
 
-// Build compiles cmd/pestle of a source tree into dir. The files in testdata/probe are
+// Build compiles cmd/pestle of a source tree into dir. The file testdata/probe/probe.go is
 // added to the build, so that the program can describe what --help does not show.
 func Build(source, testdata, dir string) (Program, error) {
 	p := Program{Path: filepath.Join(dir, "pestle"), Source: source, Testdata: testdata}
 	files := map[string]string{"cmd/pestle/compat_probe.go": filepath.Join(testdata, "probe", "probe.go")}
-	if exists(filepath.Join(source, "campaign", "gate")) {
-		files["cmd/pestle/compat_probe_policy.go"] = filepath.Join(testdata, "probe", "policy.go")
-	}
 	return p, goBuild(source, dir, files, p.Path, "./cmd/pestle")
 }
 
@@ -73,11 +70,8 @@ func buildBroker(repository, commit string) (path string, err error) {
 	if err != nil {
 		return "", err
 	}
-	built, main := filepath.Join(scratch, "broker"), "./cmd/pestled" // much less to compile than pestle
-	if !exists(filepath.Join(source, main)) {
-		main = "./cmd/pestle"
-	}
-	if err = goBuild(source, scratch, nil, built, main); err != nil {
+	built := filepath.Join(scratch, "broker")
+	if err = goBuild(source, scratch, nil, built, "./cmd/pestled"); err != nil {
 		return "", err
 	}
 	return path, os.Rename(built, path)

@@ -8,40 +8,41 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 )
 
 // recordedRuns are executed only when a release is recorded, because the tests need nothing
-// but their directories. A release skips those that need something that it lacks.
+// but their directories.
 var recordedRuns = []struct {
 	arguments string
 	code      int
-	needs     string // a fact
 }{
-	{"run kill.yaml --world process --out process-pass", 0, hasRuns},
-	{"run kill.yaml --world process --set target.durability=memory --out process-fail", 1, hasRuns},
-	{"run side.yaml --out sim-side-topics", 0, "scenario-key .features.redrive"},
-	{"init --app python", 0, hasApplications},
-	{"run application.yaml --out process-application-pass", 0, hasApplications},
-	{"run application.yaml --set application.env.BUG=no-dedup --out process-application-fail", 1, hasApplications},
-	{"pack process-application-fail --out pack.tar.gz", 0, hasApplications},
-	{"systems install vm redis", 0, hasVM},
-	{"run lossy.yaml --world vm --out vm-fail --noise " + recordedNoise, 1, hasVM},
-	{"explore --replay publish/2-drop-2 --out schedules/lost-frame", 0, hasSchedules},
-	{"run app.yaml --out process-standard-pass", 0, hasStandard},
-	{"run app.yaml --set application.env.BUG=ack-first --out process-standard-fail", 1, hasStandard},
-	{"campaign application.yaml --seeds 1 --subject release-1 --out labelled/application", 0, hasSubjects},
-	{"gate --policy labelled.yaml labelled/application --out labelled-decision", 0, hasSubjects},
-	{"init --app python", 0, hasPromises},
-	{"run app.yaml --set application.env.BUG=no-dedup --set application.promises.crash=[no-loss,recovery] --out " + promisesRun, 1, hasPromises},
-	{"campaign targets/pestle-files --seeds 4 --parallel 1 --out " + sweepCampaign, 0, hasSweeps},
-	{"init --app python", 0, hasInvariants},
-	{"campaign effects.yaml --seeds 1 --out " + effectsCampaign, 0, hasInvariants},
-	{"run effects.yaml --set application.env.BUG=no-dedup --out " + effectsRun, 1, hasInvariants},
-	{"campaign hazards --seeds 1 --out " + hazardsCampaign, 0, hasHazards},
-	{"gate --policy hazards-gate.yaml " + hazardsCampaign + " --out hazards-decision", 0, hasHazards},
-	{"run hazards --seed 1 --out " + hazardsRun, 0, hasHazards}, // a campaign saves no simulated run that passed
+	{"run kill.yaml --world process --out process-pass", pass},
+	{"run kill.yaml --world process --set target.durability=memory --out process-fail", fail},
+	{"run side.yaml --out sim-side-topics", pass},
+	{"explore --replay publish/2-drop-2 --out schedules/lost-frame", pass},
+	{"init --app python", pass},
+	{"run application.yaml --out process-application-pass", pass},
+	{"run application.yaml --set application.env.BUG=no-dedup --out process-application-fail", fail},
+	{"pack process-application-fail --out pack.tar.gz", pass},
+	{"run app.yaml --set application.env.BUG=ack-first --out process-standard-fail", fail},
+	{"campaign application.yaml --seeds 1 --subject release-1 --out labelled/application", pass},
+	{"gate --policy labelled.yaml labelled/application --out labelled-decision", pass},
+	{"campaign targets/pestle-files --seeds 4 --parallel 1 --out " + sweepCampaign, pass},
+	{"campaign hazards --seeds 1 --out " + hazardsCampaign, pass},
+	{"gate --policy hazards-gate.yaml " + hazardsCampaign + " --out hazards-decision", pass},
+	{"run hazards --seed 1 --out " + hazardsRun, pass}, // a campaign saves no simulated run that passed
+	{"run episodes.yaml --world sim --set target.durability=memory --out sim-episodes-fail", fail},
+	{"shrink sim-episodes-fail --out sim-shrunk", pass},
+	{"run episodes.yaml --world process --out process-episodes-pass", pass},
+	{"run episodes.yaml --world process --set target.durability=memory --out process-episodes-fail", fail},
+	{"shrink process-episodes-fail --out " + shrunkRun, pass},
 }
+
+// shrunkRun is what pestle shrink made of a run of episodes with real processes.
+const shrunkRun = "process-shrunk"
 
 // The directories of a campaign that tested every hazard, and of its run.
 const (
@@ -49,33 +50,19 @@ const (
 	hazardsRun      = "sim-hazards"
 )
 
-// The directories of a sweep, and of a service with several effects and an invariant.
+// The directories of a sweep, and of one of its trials.
 const (
-	sweepCampaign   = "sweep"
-	sweepRun        = sweepCampaign + "/runs/pestle-files-4"
-	effectsCampaign = "effects"
-	effectsRun      = "process-effects-fail"
+	sweepCampaign = "sweep"
+	sweepRun      = sweepCampaign + "/runs/pestle-files-4"
 )
 
-// promisesRun is the run of a service that repeats effects, which it may do only after a crash.
-const promisesRun = "process-promises"
-
-// recordedNoise is the noise of the recorded vm run.
-const recordedNoise = "7"
-
-// exploredBug is the planted bug of the recorded schedule that fails.
-const exploredBug = "vote-sent-before-it-is-durable"
-
-// Record builds a release from the given source tree, and saves in testdata/releases/name
-// what the compatibility tests need: its observed behaviour and the files that it wrote.
-// It stores only what differs from the recorded release base, which may be "".
-// scratch is an empty directory.
+// Record builds a release from the given source tree. It saves the release's stored data in
+// testdata/releases/name, as far as that differs from the recorded release base, and replaces
+// testdata/manual. scratch is an empty directory.
 func Record(source, testdata, name, base, scratch string, progress func(step string)) error {
-	out := recordingOf(testdata, name)
-	if err := out.begin(base); err != nil {
-		return err
-	}
-	if err := out.pack(scenariosPart, filepath.Join(source, "scenarios"), isScenario); err != nil {
+	out, manual := recordingOf(testdata, name), manualOf(testdata)
+	stored := filepath.Join(scratch, "stored")
+	if err := errors.Join(out.begin(base), manual.begin("")); err != nil {
 		return err
 	}
 	progress("building")
@@ -83,66 +70,15 @@ func Record(source, testdata, name, base, scratch string, progress func(step str
 	if err != nil {
 		return err
 	}
-	progress("running its commands and servers")
-	facts, err := Observe(p, scratch)
-	if err != nil {
-		return err
-	}
-	// Drop the scenario files that the release rejects: later releases may accept them.
-	maps.DeleteFunc(facts, func(key, value string) bool {
-		return strings.HasPrefix(key, "plan ") && strings.Contains(value, "refused") || key == "exit pestle plan running.yaml" && value != "0"
-	})
-	maps.DeleteFunc(facts, func(key, _ string) bool { return isChangeablePlan(key, source, name) })
-	toStore, err := out.selectStored(facts)
-	if err != nil {
-		return err
-	}
-	progress("exporting the Go API")
-	if err = errors.Join(recordAPI(source, scratch, out), out.writeFacts(factsPart, facts)); err != nil {
-		return err
-	}
-	return recordData(p, toStore, scratch, out, progress)
-}
-
-// isChangeablePlan reports whether a fact is the hash of a plan that later releases may change.
-// Two kinds of plan may change: that of hunt.yaml, which only names the built-in hunt scenarios, and
-// that of a scenario with "faults: hazards". A later release may draw other faults for both.
-// The argument source is the source tree of the release that is being recorded.
-func isChangeablePlan(key, source, release string) bool {
-	if strings.HasPrefix(key, "plan ") && path.Base(key) == "hunt.yaml" {
-		return true
-	}
-	file, isOfRelease := strings.CutPrefix(key, "plan "+release+"/")
-	if !isOfRelease {
-		return false
-	}
-	text, err := os.ReadFile(filepath.Join(source, "scenarios", file))
-	return err == nil && strings.Contains(string(text), "\nfaults: hazards")
-}
-
-// recordData saves the stored data that belongs to the given facts.
-func recordData(p Program, facts Facts, scratch string, out recording, progress func(step string)) error {
-	stored := filepath.Join(scratch, "stored")
-	if facts[hasRuns] == "" { // an earlier recording has the files that Observe wrote
-		stored = filepath.Join(scratch, "added")
-		if err := os.CopyFS(stored, os.DirFS(filepath.Join(p.Testdata, "inputs"))); err != nil {
-			return err
-		}
-	}
 	for _, step := range []struct {
 		about  string
-		needed bool
 		record func() error
 	}{
-		{"running real processes", true, func() error { return recordRuns(p, facts, stored) }},
-		{"running a Compose project", facts[hasCompose] != "", func() error { return recordComposeRun(p, stored) }},
-		{"learning a Compose project", facts[hasLearning] != "", func() error { return recordLearning(p, scratch, stored, out) }},
-		{"writing and reading a cluster's data and the configuration files", len(facts.readers()) > 0, func() error { return recordFiles(p, facts, scratch, stored, out) }},
-		{"collecting the causes of violations", facts[hasRuns] != "", func() error { return recordCauses(p, scratch, out) }},
+		{"running its commands and servers", func() error { return recordManual(p, scratch, manual) }},
+		{"running real processes", func() error { return recordRuns(p, stored) }},
+		{"writing and reading a cluster's data and the configuration files", func() error { return recordFiles(p, scratch, stored, out) }},
+		{"collecting the causes of violations", func() error { return recordCauses(p, scratch, out) }},
 	} {
-		if !step.needed {
-			continue
-		}
 		progress(step.about)
 		if err := step.record(); err != nil {
 			return err
@@ -151,47 +87,67 @@ func recordData(p Program, facts Facts, scratch string, out recording, progress 
 	return out.pack(storedPart, stored, worthStoring)
 }
 
-// recordAPI saves the types of the importable packages of a source tree.
-func recordAPI(source, scratch string, out recording) error {
-	list, err := loadAPI(source)
+// recordManual saves what a release's manual shows. It leaves the files of Observe in scratch.
+func recordManual(p Program, scratch string, out recording) error {
+	scenarios := filepath.Join(p.Source, "scenarios")
+	if err := errors.Join(out.pack(scenariosPart, scenarios, isScenario), out.pack(examplesPart, p.Source, isGoExample)); err != nil {
+		return err
+	}
+	facts, err := Observe(p, scratch)
 	if err != nil {
 		return err
 	}
-	dir := filepath.Join(scratch, "api")
-	if err = writeAPI(list, dir); err != nil {
+	shown, err := shownGoNames(p.Source)
+	if err != nil {
 		return err
 	}
-	return out.pack(apiPart, dir, everything)
+	hidden := facts.hiddenCommandsAndFlags()
+	maps.DeleteFunc(facts, func(key, value string) bool {
+		isRefused := strings.HasPrefix(key, "plan ") && strings.Contains(value, "refused")
+		return isRefused || isAbout(key, hidden) || isHiddenGoName(key, shown) || isChangeablePlan(key, scenarios)
+	})
+	return out.writeFacts(factsPart, facts)
 }
 
-// recordRuns executes recordedRuns in stored, and saves a failing schedule there.
-func recordRuns(p Program, facts Facts, stored string) error {
-	for _, run := range recordedRuns {
-		if facts[run.needs] == "" {
-			continue
+// hiddenCommandsAndFlags returns what the help leaves out, such as "pestle run --plant".
+func (f Facts) hiddenCommandsAndFlags() (names []string) {
+	for key := range f {
+		if name, isHidden := strings.CutPrefix(key, "hidden "); isHidden {
+			names = append(names, name)
 		}
-		if strings.HasPrefix(run.arguments, "run ") && facts["flag pestle run --shrink type"] != "" {
+	}
+	return names
+}
+
+// isAbout reports whether a fact describes one of the given commands or flags.
+func isAbout(key string, names []string) bool {
+	_, subject, _ := strings.Cut(key+" ", " ")
+	return slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(subject, name+" ") })
+}
+
+// drawsItsFaults matches a scenario that has episodes, or leaves its faults to Pestle.
+var drawsItsFaults = regexp.MustCompile(`(?m)^(faults: [a-z]|episodes:)`)
+
+// isChangeablePlan reports whether a fact is the hash of a plan that later releases may change. That
+// includes the plans of hunt.yaml, which only names built-in scenarios.
+func isChangeablePlan(key, scenarios string) bool {
+	file, isPlan := strings.CutPrefix(key, "plan "+releasedScenarios+"/")
+	if !isPlan {
+		return false
+	}
+	text, err := os.ReadFile(filepath.Join(scenarios, file))
+	return file == "hunt.yaml" || err == nil && drawsItsFaults.Match(text)
+}
+
+// recordRuns executes recordedRuns in stored.
+func recordRuns(p Program, stored string) error {
+	for _, run := range recordedRuns {
+		if strings.HasPrefix(run.arguments, "run ") {
 			run.arguments += " --shrink 0"
 		}
 		if result := p.Run(stored, run.arguments); result.Code != run.code {
 			return fmt.Errorf("pestle %s should exit %d: %v", run.arguments, run.code, result)
 		}
-	}
-	if facts[hasSchedules] == "" {
-		return nil
-	}
-	if result := p.Run(p.Source, "selftest --explore 1 --only "+exploredBug+" --out "+filepath.Join(stored, "schedules")); result.Code != 0 {
-		return fmt.Errorf("find a schedule for the planted bug %s: %v", exploredBug, result)
-	}
-	return nil
-}
-
-// recordComposeRun tests the Compose project of the working tree's CI, and saves the run in stored.
-func recordComposeRun(p Program, stored string) error {
-	script := filepath.Join(p.Testdata, "../../../../.ci/check-project")
-	out := execute(stored, "env", "RECORDING="+filepath.Join(stored, "compose-pass"), script, p.Path, "recording")
-	if out.Code != 0 {
-		return fmt.Errorf("run a Compose project, which needs what the header of .ci/check-project lists: %v", out)
 	}
 	return nil
 }

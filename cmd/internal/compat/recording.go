@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -20,7 +19,7 @@ const (
 	scenariosPart = "scenarios.tar"
 	storedPart    = "stored.tar"
 	causesPart    = "causes.tar"
-	apiPart       = "api.tar"
+	examplesPart  = "examples.tar"
 	filesPart     = "files.tar"
 )
 
@@ -41,6 +40,9 @@ type recording string
 func recordingOf(testdata, release string) recording {
 	return recording(filepath.Join(testdata, "releases", release))
 }
+
+// manualOf returns the recording of the latest release's manual. It has no base.
+func manualOf(testdata string) recording { return recording(filepath.Join(testdata, "manual")) }
 
 func (r recording) path(name string) string { return filepath.Join(string(r), name) }
 
@@ -160,20 +162,4 @@ func (r recording) readFacts(part string) (Facts, error) {
 		return nil, err
 	}
 	return parseFacts(r.path(part), text)
-}
-
-// selectStored returns those facts of the release for which the recording has stored data. From 0.6.0
-// on, these are the facts that the base lacks, because an earlier recording has the data of the others.
-func (r recording) selectStored(all Facts) (Facts, error) {
-	if all[hasPromises] == "" {
-		return all, nil
-	}
-	text, err := r.readBase(factsPart)
-	if err != nil {
-		return nil, err
-	}
-	base, err := parseFacts(r.path(baseFile), text)
-	added := maps.Clone(all)
-	maps.DeleteFunc(added, func(key, _ string) bool { return base[key] != "" })
-	return added, err
 }

@@ -53,9 +53,8 @@ func TestStaticVersionsAgree(t *testing.T) {
 }
 
 func TestStaticEveryReleaseIsRecorded(t *testing.T) {
-	recorded := must(Releases(testdata))(t)
 	for _, r := range must(listReleases(source))(t) {
-		if !slices.Contains(recorded, r.Number) {
+		if !exists(string(recordingOf(testdata, r.Number))) {
 			t.Errorf("release %s is not recorded; run: go run ./cmd/internal/compat/record %[1]s", r.Number)
 		}
 	}

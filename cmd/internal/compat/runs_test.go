@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -20,6 +22,7 @@ import (
 type verdict struct {
 	ExitCode   int    `json:"exit_code"`
 	PlanHash   string `json:"plan_hash"`
+	World      string
 	Totals     map[string]int64
 	Properties []struct{ Slug, Status string }
 }
@@ -32,41 +35,30 @@ func decode[T any](t *testing.T, text []byte) (v T) {
 	return v
 }
 
-func readJSON[T any](t *testing.T, path ...string) T {
+func readJSON[T any](t *testing.T, parts ...string) T {
 	t.Helper()
-	return decode[T](t, must(os.ReadFile(filepath.Join(path...)))(t))
+	return decode[T](t, must(os.ReadFile(filepath.Join(parts...)))(t))
 }
 
-// checkRuns checks the release's run directories, and replays and shrinks the simulated ones.
+// checkRuns judges each of the release's run directories again, also the one in its pack. It replays and
+// shrinks the simulated runs that are not part of a campaign.
 func (r *release) checkRuns(t *testing.T) {
 	dir := r.unpack(t, storedPart)
-	runs := []string{"process-pass", "process-fail", "sim-pass", "sim-fail", "sim-inconclusive", "cluster-pass", "cluster-fail"}
-	if r.facts[hasLevel2] != "" {
-		runs = append(runs, "sim-side-topics", "process-system-file")
-	}
-	if r.facts[hasApplications] != "" {
+	if r.has("pack.tar.gz") {
 		archive := must(readGzip(filepath.Join(dir, "pack.tar.gz")))(t)
-		if err := unpack(bytes.NewReader(archive), filepath.Join(dir, "process-pack")); err != nil {
+		if err := unpack(bytes.NewReader(archive), filepath.Join(dir, "pack")); err != nil {
 			t.Fatal(err)
 		}
-		runs = append(runs, "process-application-pass", "process-application-fail", "process-pack/finding-compat-application-1")
 	}
-	if r.facts[hasVM] != "" {
-		runs = append(runs, "vm-fail")
-	}
-	if r.facts[hasStandard] != "" {
-		runs = append(runs, "process-standard-pass", "process-standard-fail")
-	}
-	if r.facts[hasCompose] != "" {
-		runs = append(runs, "compose-pass")
+	runs := findRuns(t, dir)
+	if len(runs) == 0 {
+		t.Fatal("the recording has no run")
 	}
 	for _, run := range runs {
 		then := readJSON[verdict](t, dir, run, "verdict.json")
-		if out, ok := r.run(dir, "check "+run+" --json", then.ExitCode); ok {
-			r.compareVerdicts(run, then, decode[verdict](t, out.JSON()))
-		}
+		r.checkStoredRun(t, dir, run)
 		switch {
-		case strings.HasPrefix(run, "process"), strings.HasPrefix(run, "vm"), strings.HasPrefix(run, "compose"):
+		case then.World != "sim" || strings.Contains(run, "/") || run == "planted":
 		case then.ExitCode == fail:
 			r.replay(t, dir, run, fail)
 			r.run(dir, "shrink "+run+" --cpu 500ms --out small-"+run, pass)
@@ -74,6 +66,24 @@ func (r *release) checkRuns(t *testing.T) {
 			r.replay(t, dir, run, pass, inconclusive)
 		}
 	}
+}
+
+// findRuns returns the directories below dir that have a verdict and a history.
+func findRuns(t *testing.T, dir string) (runs []string) {
+	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, _ fs.DirEntry, err error) error {
+		if path.Base(name) == "verdict.json" && exists(filepath.Join(dir, path.Dir(name), "history")) {
+			runs = append(runs, path.Dir(name))
+		}
+		return err
+	})
+	return must(runs, err)(t)
+}
+
+// checkShrunkReplay replays a shrunk run, and runs the scenario that pestle shrink wrote for it.
+func (r *release) checkShrunkReplay(t *testing.T) {
+	dir := r.unpack(t, storedPart)
+	r.replay(t, dir, shrunkRun, fail)
+	r.run(dir, "run "+shrunkRun+"/scenario.yaml --world process --shrink 0 --out again", fail)
 }
 
 func (r *release) checkProcessReplay(t *testing.T) {
@@ -107,7 +117,7 @@ func (r *release) replayService(t *testing.T, run string, codes ...int) {
 // checkImage reads the records of a vm run as a replay does. A replay itself would need QEMU, and
 // the tens of megabytes that the image lists.
 func (r *release) checkImage(t *testing.T) {
-	const key = "stored vm image "
+	const key, recordedNoise = "stored vm image ", "7"
 	dir := filepath.Join(r.unpack(t, storedPart), "vm-fail")
 	image, hash, err := vm.ReadImage(dir)
 	if err != nil {
@@ -130,8 +140,11 @@ func (r *release) checkImage(t *testing.T) {
 // now, because this build lacks its planted bug.
 func (r *release) checkSchedules(t *testing.T) {
 	dir := r.unpack(t, storedPart)
-	for _, name := range []string{"default", "lost-frame", "explore-1/" + exploredBug} {
+	for _, name := range []string{"default", "lost-frame", "explore-1/vote-sent-before-it-is-durable"} {
 		saved := "schedules/" + name
+		if name != "default" && !r.has(saved) {
+			continue
+		}
 		then := must(os.ReadFile(filepath.Join(dir, saved, "schedule.json")))(t)
 		// A change of the broker may renumber the choice points, which only deviations refer to.
 		out := r.now.Run(dir, "replay "+saved)
@@ -157,7 +170,7 @@ func (r *release) compareJSON(t *testing.T, key string, stored, read []byte) {
 // repeats it first. The small CPU budget then stops the search. The runs of earlier releases are
 // shrunk only at full size, because so many processes at once would starve each other.
 func (r *release) checkProcessShrink(t *testing.T) {
-	const latestWithThisRun = "0.5.0"
+	const latestWithThisRun = "0.9.0"
 	if r.name != latestWithThisRun {
 		testsize.Full(t)
 	}

@@ -40,9 +40,7 @@ func (f Facts) addSchema(source string) error {
 }
 
 func (f Facts) addKey(key string, n schemaNode) {
-	if _, value, ok := strings.Cut(n.Description, "; default "); ok { // as releases up to 0.2.0 write it
-		f[key+" default"] = value
-	} else if _, value, ok := strings.Cut(n.Description, " Default: "); ok {
+	if _, value, ok := strings.Cut(n.Description, " Default: "); ok {
 		f[key+" default"] = strings.TrimSuffix(value, ".")
 	}
 	for limit, value := range map[string]json.Number{

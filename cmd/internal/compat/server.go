@@ -104,9 +104,6 @@ func (s *server) send(request, content string, headers ...string) (status int, b
 // addServe runs pestle serve on the campaigns that the scripted commands wrote, and records
 // its HTTP routes.
 func (f Facts) addServe(p Program, dir string) (err error) {
-	if f["command pestle serve"] == "" {
-		return nil
-	}
 	s, err := p.start(dir, "serve campaigns --listen 127.0.0.1:0")
 	if err != nil {
 		return err

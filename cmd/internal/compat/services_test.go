@@ -12,6 +12,14 @@ import (
 	"pestle/history"
 )
 
+const (
+	// The directories of a service with several effects and an invariant.
+	effectsCampaign = "effects"
+	effectsRun      = "process-effects-fail"
+	// promisesRun is the run of a service that repeats effects, which it may do only after a crash.
+	promisesRun = "process-promises"
+)
+
 // promiseResults is what a service's verdict says about its promises, without the sentences.
 type promiseResults struct {
 	Classes   json.RawMessage

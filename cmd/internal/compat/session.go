@@ -12,8 +12,8 @@ import (
 )
 
 // session is a script of typical commands, run in order. Their exit codes and the fields of
-// their --json output are recorded. Commands and flags that a release lacks are skipped.
-// Only append to the list: changing a line requires recording the releases again.
+// their --json output are recorded.
+// Change a line only when you record a release.
 var session = []string{
 	"version",
 	"no-such-command",
@@ -65,15 +65,7 @@ func (f Facts) addSession(p Program, dir string) error {
 	var errs []error
 	for _, line := range session {
 		name, _, _ := strings.Cut(line, " ")
-		if f["command pestle "+name] == "" && name != "no-such-command" || strings.Contains(line, "shards/") && f["command pestle merge"] == "" {
-			continue
-		}
-		// Shrinking is only turned off to save time, so a release may lack the flag.
-		arguments := line
-		if f["flag pestle run --shrink type"] == "" {
-			arguments = strings.ReplaceAll(line, "--shrink=0", "")
-		}
-		out := p.Run(dir, arguments)
+		out := p.Run(dir, line)
 		f["exit pestle "+line] = strconv.Itoa(out.Code)
 		if strings.HasSuffix(line, "--json") {
 			if err := f.addFields("pestle "+name, out.JSON()); err != nil {

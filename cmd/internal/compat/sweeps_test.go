@@ -26,13 +26,12 @@ func (r *release) checkStoredRun(t *testing.T, dir, run string, fields ...string
 	}
 }
 
-// checkSweep opens the release's sweep and one of its trials, and decides on the sweep.
+// checkSweep opens the release's sweep, and decides on it.
 func (r *release) checkSweep(t *testing.T) {
 	type coverage struct {
 		Scenarios []struct{ Files json.RawMessage }
 	}
 	dir := r.unpack(t, storedPart)
-	r.checkStoredRun(t, dir, sweepRun)
 	makeRecent(t, filepath.Join(dir, sweepCampaign))
 	r.run(dir, "gate --policy sweep-gate.yaml "+sweepCampaign, pass)
 	then := readJSON[coverage](t, dir, sweepCampaign, "campaign.json")

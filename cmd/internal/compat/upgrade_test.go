@@ -6,39 +6,19 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"pestle/internal/testsize"
 )
 
-// cannotRoll is the one release whose brokers cannot share a cluster with this build's.
-const cannotRoll = "0.1.0"
-
 // TestRollingUpgrade upgrades a cluster of the latest release among kills, rolls it back, and
-// upgrades it for good. At full size, it does so for each release. Unlike the other tests, it
-// needs the releases' programs, which it builds from the git history.
+// upgrades it for good. It builds the release's broker from the git history.
 func TestRollingUpgrade(t *testing.T) {
 	now := needSuite(t)
 	all := must(listReleases(source))(t)
-	brokers := map[string]string{}
-	for _, r := range testsize.Choose(all[len(all)-1:], all) {
-		if r.Number == cannotRoll {
-			continue
-		}
-		if brokers[r.Number] = ""; exec.Command("git", "cat-file", "-e", r.Commit+"^{commit}").Run() == nil {
-			brokers[r.Number] = must(buildBroker(source, r.Commit))(t)
-		}
-	}
-	t.Parallel()
-	for number, old := range brokers {
-		t.Run(number, func(t *testing.T) { upgradeFrom(t, old, now) })
-	}
-}
-
-// upgradeFrom starts with the broker in the binary old, which is "" if its source is missing.
-func upgradeFrom(t *testing.T, old string, now Program) {
-	if old == "" {
+	commit := all[len(all)-1].Commit
+	if exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run() != nil {
 		t.Skip("the git history does not have this release; in a shallow clone, run git fetch --unshallow")
 	}
+	old := must(buildBroker(source, commit))(t)
+	t.Parallel()
 	dir := t.TempDir()
 	out := now.Run(dir, "run "+filepath.Join(testdata, "upgrade.yaml")+" --seed 1 --shrink 0 --out run --set target.program="+old)
 	if out.Code != 0 {

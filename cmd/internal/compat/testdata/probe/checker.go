@@ -21,22 +21,14 @@ var (
 	compatShortest = map[string]int{}
 )
 
-// EVENT is replaced by the parameter's type in the release.
-func (c *Checker) Observe(e EVENT) error {
+func (c *Checker) Observe(e *history.Event) error {
 	err := c.compatObserve(e)
 	if err != nil || len(c.compatEvents) >= compatLongest {
 		c.compatUnusable = true
 	} else {
-		c.compatEvents = append(c.compatEvents, compatCopy(e))
+		c.compatEvents = append(c.compatEvents, *e)
 	}
 	return err
-}
-
-func compatCopy(e any) history.Event {
-	if p, ok := e.(*history.Event); ok {
-		return *p
-	}
-	return e.(history.Event)
 }
 
 func (c *Checker) Verdict() Verdict {

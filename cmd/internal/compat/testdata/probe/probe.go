@@ -1,5 +1,5 @@
 // This file is added to cmd/pestle when the compatibility suite builds it. It has to
-// compile with every release, so it uses little of the program.
+// compile with the latest release too, so it uses little of the program.
 package main
 
 import (
@@ -13,13 +13,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"pestle/campaign/gate"
 	"pestle/scenarios"
 )
 
-var (
-	compatFacts  = map[string]string{}
-	compatPolicy func() // set by policy.go in builds that have a gate
-)
+var compatFacts = map[string]string{}
 
 // "pestle compat-probe FILE..." prints facts about the program and those scenario files.
 func init() {
@@ -27,9 +25,7 @@ func init() {
 		return
 	}
 	compatCommand(rootCommand())
-	if compatPolicy != nil {
-		compatPolicy()
-	}
+	compatPolicyKeys()
 	for _, file := range os.Args[2:] {
 		compatPlans(file)
 	}
@@ -42,12 +38,18 @@ func init() {
 func compatCommand(cmd *cobra.Command) {
 	path := cmd.CommandPath()
 	compatFacts["command "+path] = "yes"
+	if cmd.Hidden {
+		compatFacts["hidden "+path] = "yes"
+	}
 	for _, alias := range cmd.Aliases {
 		compatFacts["command "+cmd.Parent().CommandPath()+" "+alias] = "yes"
 	}
 	var required []string
 	describe := func(f *pflag.Flag) {
 		key := "flag " + path + " --" + f.Name
+		if f.Hidden {
+			compatFacts["hidden "+path+" --"+f.Name] = "yes"
+		}
 		compatFacts[key+" type"] = f.Value.Type()
 		compatFacts[key+" default"] = strconv.Quote(f.DefValue)
 		if (f.Name == "parallel" || f.Name == "workers") && f.DefValue == strconv.Itoa(runtime.NumCPU()) {
@@ -69,6 +71,25 @@ func compatCommand(cmd *cobra.Command) {
 	}
 	for _, sub := range cmd.Commands() {
 		compatCommand(sub)
+	}
+}
+
+func compatPolicyKeys() {
+	for _, k := range gate.Keys() {
+		key := "policy-key " + k.Path
+		compatFacts[key] = "yes"
+		if k.Default != "" {
+			compatFacts[key+" default"] = k.Default
+		}
+		if !k.Required {
+			compatFacts[key+" optional"] = "yes"
+		}
+		for _, choice := range k.Choices {
+			compatFacts[key+" accepts "+choice] = "yes"
+		}
+	}
+	for _, rule := range gate.Rules() {
+		compatFacts["gate-rule "+rule.Name] = "yes"
 	}
 }
 

@@ -1,0 +1,23 @@
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// breaks lists what the latest release's manual shows and no longer works. key names a difference, or
+// several if it ends with *. step is a part of its upgrade step in the changelog. A release empties the list.
+var breaks = []struct{ key, step string }{}
+
+func TestStaticEveryBreakHasAnUpgradeStep(t *testing.T) {
+	changelog := string(must(os.ReadFile(filepath.Join(source, "CHANGELOG.md")))(t))
+	_, steps, _ := strings.Cut(changelog, "### Action needed\n")
+	steps, _, _ = strings.Cut(steps, "\n## ")
+	for _, b := range breaks {
+		if b.step == "" || !strings.Contains(steps, b.step) {
+			t.Errorf("%q: the changelog's first \"Action needed\" lacks %q", b.key, b.step)
+		}
+	}
+}
