@@ -47,7 +47,6 @@ require (
 	github.com/xeipuuv/gojsonschema v1.2.0
 	go.etcd.io/raft/v3 v3.7.0
 	go.yaml.in/yaml/v4 v4.0.0
-	golang.org/x/exp v0.0.0-20260603202125-055de637280b
 	golang.org/x/net v0.63.0
 	golang.org/x/sync v0.25.0
 	golang.org/x/sys v0.50.0
