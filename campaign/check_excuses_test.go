@@ -171,13 +171,11 @@ var irrelevant = []struct {
 		kind := pick(rng, "pause", "cut", "latency", "reset", "disk-slow", "disk-full", "fsync-error", "clock-drift", "clock-jump", "cpu-slow")
 		return slices.Concat(list, injected(kind, "broker-1", at+1, at+1+rng.Int64N(2*aSecond)))
 	}},
-	{"another consumer joins", []string{checker.MessageOrdering, "owner-changed"}, func(rng *rand.Rand, list events, v checker.Verdict) events {
+	{"another consumer joins", []string{checker.MessageOrdering}, func(rng *rand.Rand, list events, v checker.Verdict) events {
 		from, _ := someTime(rng, list, v)
 		for _, e := range slices.Backward(list) {
 			switch {
 			case e.T > from || rng.IntN(2) == 0:
-			case e.What == history.NoteSideConsumed:
-				return append(slices.Clone(list), history.Event{T: from, Src: "injector", Ev: history.Note, What: history.NoteSideJoined, Topic: e.Topic, Channel: e.Channel, Consumer: "bystander"})
 			case e.Ev == history.Consume:
 				started := history.Event{T: from, Src: "consumer-" + e.Channel + "-77", Ev: history.Note, What: history.NoteStarted, Try: 1}
 				connected := started
@@ -225,7 +223,7 @@ func TestIrrelevantEventsKeepEveryViolation(t *testing.T) {
 // has to notice it or to wait for a confirmation.
 func recordedLate(e history.Event) bool {
 	return e.Ev == history.Fault || e.Ev == history.Note && slices.Contains([]string{
-		history.NoteDisconnected, history.NoteExited, history.NoteReady, history.NoteLeads, history.NoteStarved, history.NoteLeaderChanged, history.NoteSideLeft,
+		history.NoteDisconnected, history.NoteExited, history.NoteReady, history.NoteLeads, history.NoteStarved, history.NoteLeaderChanged,
 		history.NotePaused, history.NoteResumed, history.NoteEmptied, history.NoteDeleted,
 	}, e.What)
 }

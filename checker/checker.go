@@ -99,7 +99,6 @@ func New(cfg Config) *Checker {
 	c.early.byID = make(map[string][]int)
 	c.phantoms.early = &c.early
 	c.hazards = newHazards(c.run)
-	c.side.old.start(c.run)
 	c.application.start(c.run)
 	c.topics.calls = &c.calls
 	c.refusals.recoveries = &c.recoveries

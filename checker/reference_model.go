@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"pestle/checker/internal/model"
-	"pestle/checker/internal/oldtopics"
 	"pestle/history/queue"
 )
 
@@ -109,7 +108,7 @@ func evidenceOf(slug string, e model.Evidence, used bool) modelEvidence {
 }
 
 // modelRows returns the properties that the reference model judges. The model runs once for all of
-// them. A history of release 0.3.0 has notes in place of the model's records; see package oldtopics.
+// them.
 func (c *Checker) modelRows() []propertyRow {
 	var report *modelSummary
 	row := func(d declaration) propertyRow {
@@ -120,20 +119,14 @@ func (c *Checker) modelRows() []propertyRow {
 			return c.modelResult(d, report)
 		}, d}
 	}
-	rowOrOld := func(d declaration, old oldtopics.Property) propertyRow {
-		if c.side.rounds.used {
-			return row(d)
-		}
-		return propertyRow{&c.run, func() rawResult { return c.side.old.result(c.run, old) }, d}
-	}
 	return []propertyRow{
-		rowOrOld(declareConservation(), oldtopics.Conservation),
-		rowOrOld(declareRetrySpacing(), oldtopics.RetrySpacing),
-		rowOrOld(declareOrderByKey(), oldtopics.OrderByKey),
-		rowOrOld(declareOneOwner(), oldtopics.OneOwner),
-		rowOrOld(declareMulticastCompleteness(), oldtopics.MulticastCompleteness),
-		rowOrOld(declareReplayCompleteness(), oldtopics.ReplayCompleteness),
-		rowOrOld(declareStaysGone(), oldtopics.StaysGone),
+		row(declareConservation()),
+		row(declareRetrySpacing()),
+		row(declareOrderByKey()),
+		row(declareOneOwner()),
+		row(declareMulticastCompleteness()),
+		row(declareReplayCompleteness()),
+		row(declareStaysGone()),
 		row(declareDeliveryRules()),
 		row(declareResponsesTruthful()),
 	}
@@ -145,6 +138,9 @@ func (c *Checker) modelResult(d declaration, report *modelSummary) rawResult {
 	e := evidenceOf(d.Slug, report.evidence, c.side.rounds.used)
 	j := c.run.sideResult(&found, e.exposure, e.used, e.checked, e.feature, e.missing)
 	j.checked = max(e.checked, e.checked+e.exempt-found.excused.total())
+	if doubt := c.side.doubt(); doubt != "" {
+		j.findings.doubt, j.uncheckable = doubt, ""
+	}
 	for _, topic := range report.unaudited {
 		if d.Slug == Conservation && e.checked > 0 {
 			j.missing = append(j.missing, "the messages of "+topic+" were not listed at the end of the run")

@@ -1,39 +1,46 @@
 package checker
 
 import (
-	"errors"
+	"cmp"
+	"fmt"
 
 	"pestle/history"
 	"pestle/history/queue"
 )
 
-const mixedForms = "a history must describe its side topics either with queue- records or with side- notes, not both"
-
 // sideTopics holds what a history says about the side topics.
 type sideTopics struct {
 	rounds modelRounds
-	old    oldTopics
+	unread string // the name of the first note that is about a side topic, and is no record
 }
 
 // note handles a note about a side topic.
 func (s *sideTopics) note(r *run, e *history.Event) error {
-	switch isRecord := queue.IsRecord(e.What); {
+	switch {
 	case e.What == history.NoteLeaderChanged:
 		r.onBrokers.of(anyBroker).grant(election, e.T, e.T)
 		return nil
 	case e.What == history.NoteSideSlow:
 		r.onBrokers.of(anyBroker).grant(slowCluster, e.T, e.T)
 		return nil
-	case isRecord && s.old.checks.Used(), !isRecord && s.rounds.used:
-		return errors.New(mixedForms)
-	case !isRecord:
-		return s.old.checks.Note(e)
+	case !queue.IsRecord(e.What):
+		s.unread = cmp.Or(s.unread, e.What)
+		return nil
 	}
 	record, err := queue.Decode(e)
 	if err != nil {
 		return err
 	}
 	return s.rounds.add(r, record)
+}
+
+// doubt says why no property of side topics can pass, or returns "". A note that the model does not
+// read may show a violation.
+func (s *sideTopics) doubt() string {
+	if s.unread == "" {
+		return ""
+	}
+	return fmt.Sprintf("the history describes side topics with notes that Pestle cannot judge, such as %.40q", s.unread)
 }
 
 // sideResult returns the result of a property of side topics. The property is checked if

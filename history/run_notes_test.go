@@ -82,12 +82,6 @@ func TestRunNotesKeepTheirLines(t *testing.T) {
 		Event{What: sidetopic.NoteRequest, Text: "name", Channel: "lane", ID: "message", Size: 1})
 	wantLine(t, runnote.TopicWait{What: sidetopic.NoteStuck, Lane: "lane", InVain: 1, Detail: "detail"}, runnote.Read,
 		Event{What: sidetopic.NoteStuck, Channel: "lane", Defer: 1, Text: "detail"})
-	wantNote(t, runnote.SideChannel{Settings: "settings", Took: 1}, runnote.Read,
-		Event{What: NoteSideChannel, Text: "settings", Defer: 1})
-	wantNote(t, runnote.SideSought{Retention: 1}, runnote.Read,
-		Event{What: NoteSideSought, Defer: 1})
-	wantNote(t, runnote.SideCounted{After: 1, Unfinished: 2, Expired: 3}, runnote.Read,
-		Event{What: NoteSideCounted, Defer: 1, Size: 2, Held: 3})
 }
 
 func TestADeliveryKeepsTheTimeSinceItWasAskedFor(t *testing.T) {

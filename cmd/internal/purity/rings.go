@@ -46,7 +46,6 @@ var Pestle = Rings{
 	{Path: "pestle/checker"},
 	{Path: "pestle/internal/finding"},
 	{Path: "pestle/checker/internal/model"},
-	{Path: "pestle/checker/internal/oldtopics"},
 	{Path: "pestle/internal/phrase"},
 	{Path: "pestle/services/check"},
 	{Path: "pestle/faults"},
