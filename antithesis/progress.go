@@ -126,7 +126,6 @@ func judgeProgress(property string, windows []window, firstFault int64) checker.
 		}
 	}
 	p.Counters = map[string]int64{"quiet-windows": afterFault}
-	p.Exposure = checker.Exposure{"quiet windows after a fault": afterFault}
 	p.Total = int64(len(p.Violations))
 	p.Violations = p.Violations[:min(p.Total, checker.MaxViolations)]
 	switch {

@@ -118,7 +118,7 @@ func blameBusyMachine(run *reports.Run, verdict checker.Verdict, load machineLoa
 	}
 	if evidence != "" {
 		busy := gap.New(gap.Unavailable, gap.BusyMachine, "the machine was too busy for a verdict: "+evidence+"; use a less loaded machine")
-		run.SetSkipped(slices.Insert(slices.Clone(run.Skipped), 0, busy))
+		run.Skipped = slices.Insert(slices.Clone(run.Skipped), 0, busy)
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
@@ -58,23 +59,15 @@ func Inspect(path string) (Inspection, error) {
 		return Inspection{}, fmt.Errorf("check: %w", err)
 	case !info.IsDir():
 		return checkFile(path)
-	case !IsRunDir(path):
+	case !stored.IsRunDir(path):
 		return Inspection{}, fmt.Errorf("check: the directory %s has no %s; name the directory of one run, or a history file", path, rundir.PlanName)
 	}
 	return checkRun(path)
 }
 
-// IsRunDir reports whether path is the directory of a run, complete or not.
-func IsRunDir(path string) bool {
-	return slices.ContainsFunc([]string{rundir.PlanName, rundir.VerdictName, rundir.HistoryDir}, func(name string) bool {
-		_, err := os.Stat(filepath.Join(path, name))
-		return err == nil
-	})
-}
-
 // checkRun checks the history in a run directory.
 func checkRun(path string) (Inspection, error) {
-	plan, err := scenarios.ReadPlan(rundir.Plan(path))
+	plan, err := stored.ReadPlan(path)
 	if err != nil {
 		return Inspection{}, fmt.Errorf("check %s: %w", path, err)
 	}
@@ -101,7 +94,7 @@ func checkRun(path string) (Inspection, error) {
 // requireAllStreams returns an error if a finished run lacks the history file of any
 // process. Checking an incomplete history would blame the target for the missing events.
 func requireAllStreams(dir string, plan scenarios.Plan, run reports.Run) error {
-	early := len(run.LeftOut) > 0 && endedEarly(dir)
+	early := len(run.Skipped) > 0 && endedEarly(dir)
 	if !run.Partial && !early && run.HarnessError == "" {
 		for _, name := range scenarios.Streams(plan) {
 			path := rundir.History(dir, name)
@@ -136,7 +129,7 @@ func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string,
 		ID: filepath.Base(dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
 		Command: page.ReplayCommand(dir), Omissions: plan.Omissions,
 	}
-	old, err := reports.ReadVerdict(dir)
+	old, err := stored.ReadVerdict(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		// The harness was killed before the run finished. The run was not simulated,
@@ -145,9 +138,9 @@ func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string,
 		return run, "", nil
 	case err != nil:
 		return run, "", err
-	case old.PlanHash != run.PlanHash:
-		return run, "", fmt.Errorf("check %s: %s has the plan hash %.16s, but the run used the plan %.16s; restore the original file",
-			dir, rundir.PlanName, run.PlanHash, old.PlanHash)
+	}
+	if err := stored.CheckPlanHash(dir, plan, old); err != nil {
+		return run, "", fmt.Errorf("check %s: %w", dir, err)
 	}
 	if old.Environment.Build == buildID() { // another build may have drawn another plan from the seed
 		run.Command = old.Command
@@ -158,7 +151,7 @@ func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string,
 	run.Settings, run.Shrunk, run.Subject = old.Settings, old.Shrunk, old.Subject
 	run.World, run.Noise, run.TraceHash = old.World, old.Noise, old.TraceHash
 	run.Environment, run.Partial, run.HarnessError = old.Environment, old.Partial, old.HarnessError
-	run.LeftOut, run.Timeline, run.Client = old.LeftOut, old.Timeline, old.Client
+	run.Timeline, run.Client = old.Timeline, old.Client
 	run.Skipped = gap.Of(old.NotTested, gap.Unavailable, gap.NotReached)
 	if run.VM = old.VM; run.VM != nil {
 		run.VM.Origin = old.Origin
@@ -370,7 +363,7 @@ func checkHistory(dir string, run reports.Run, plan scenarios.Plan, config check
 	if err != nil {
 		return Inspection{}, err
 	}
-	verdict := withDiskGaps(run, trustedVerdict(run, check.Verdict()))
+	verdict := besideStoredFailure(dir, withDiskGaps(run, trustedVerdict(run, check.Verdict())))
 	run.Faults, found.Warnings = savedFaultSummary(dir, plan, tally, check)
 	for _, place := range saved.Torn() {
 		warning := fmt.Sprintf("%s: the last line is cut off and was not checked", place)

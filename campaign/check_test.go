@@ -9,6 +9,7 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/gap"
 	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/scenarios"
@@ -273,8 +274,8 @@ func TestCheckKeepsTheSkippedFaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !slices.Equal(result.Run.LeftOut, left) || !slices.Equal(result.File.LeftOut, left) || !strings.HasPrefix(result.File.Reason, left[0]) {
-		t.Errorf("left out %q, in the file %q, reason %q; want %q", result.Run.LeftOut, result.File.LeftOut, result.File.Reason, left)
+	if !slices.Equal(gap.Reasons(result.Run.Skipped), left) || !slices.Equal(result.File.LeftOut, left) || !strings.HasPrefix(result.File.Reason, left[0]) {
+		t.Errorf("left out %q, in the file %q, reason %q; want %q", gap.Reasons(result.Run.Skipped), result.File.LeftOut, result.File.Reason, left)
 	}
 	if result.Run.Failovers != nil {
 		t.Errorf("failovers %v are measured in containers", result.Run.Failovers)

@@ -7,10 +7,10 @@ import (
 	"os"
 	"time"
 
+	"pestle/campaign/stored"
 	"pestle/history/stream"
 	"pestle/internal/rundir"
 	"pestle/reports"
-	"pestle/scenarios"
 )
 
 // ConcludeCutOff checks the run in o.Dir, which did not reach its end, as far as its history goes.
@@ -21,7 +21,7 @@ func ConcludeCutOff(o Options) (Result, error) {
 	if err != nil {
 		return Result{}, fmt.Errorf("check a run that was cut off: %w", err)
 	}
-	plan, err := scenarios.ReadPlan(rundir.Plan(o.Dir))
+	plan, err := stored.ReadPlan(o.Dir)
 	if err != nil {
 		return Result{}, err
 	}
@@ -29,7 +29,7 @@ func ConcludeCutOff(o Options) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	stored, err := reports.ReadVerdict(o.Dir)
+	recorded, err := stored.ReadVerdict(o.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		tested := SubjectOf(plan, o.World)
 		tested.Label = o.Subject
@@ -48,9 +48,9 @@ func ConcludeCutOff(o Options) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	found.Run.FaultLog, _ = readFaults(o.Dir) // a harness that was killed has not written it
-	provesMore := found.Outcome == reports.Failed && stored.Status != reports.Failed
-	if stored.Status != "" && !provesMore {
+	found.Run.FaultLog, _ = stored.ReadFaults(o.Dir) // a harness that was killed has not written it
+	provesMore := found.Outcome == reports.Failed && recorded.Status != reports.Failed
+	if recorded.Status != "" && !provesMore {
 		return found.Result, nil
 	}
 	run.Faults = found.Run.Faults

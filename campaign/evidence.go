@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
@@ -81,7 +82,7 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 	}
 	journal := run.FaultLog
 	if journal == nil {
-		journal, _ = readFaults(dir) // savedFaultSummary reports a damaged journal
+		journal, _ = stored.ReadFaults(dir) // savedFaultSummary reports a damaged journal
 	}
 	for _, e := range journal {
 		if e.Kind == faults.ClockJump && e.Effective != faults.Never && e.Ref >= 1 && e.Ref <= len(plan.Faults) {

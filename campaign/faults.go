@@ -1,20 +1,17 @@
 package campaign
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/internal/textfile"
 	"pestle/reports"
 	"pestle/scenarios"
 )
@@ -26,7 +23,7 @@ func savedFaultSummary(dir string, plan scenarios.Plan, tally *reports.Tally, ch
 	if dir == "" {
 		return nil, nil
 	}
-	journal, err := readFaults(dir)
+	journal, err := stored.ReadFaults(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		warnings = append(warnings, fmt.Sprintf("%v; the file is damaged, so the faults were counted from the history", err))
 	}
@@ -70,28 +67,4 @@ func callKind(action string) string {
 		return "bad-input"
 	}
 	return "call-" + action
-}
-
-// readFaults reads faults.ndjson, the outcome of each planned fault, from a run directory.
-// Errors name the file and line.
-func readFaults(dir string) (entries []faults.Entry, err error) {
-	path := filepath.Join(dir, FaultsName)
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, fmt.Errorf("read the fault journal: %w", err)
-	}
-	text = textfile.Decode(text)
-	number := 0
-	for line := range bytes.Lines(text) {
-		number++
-		if len(bytes.TrimSpace(line)) == 0 {
-			continue
-		}
-		e, err := faults.ParseEntry(line)
-		if err != nil {
-			return nil, fmt.Errorf("%s:%d: %w", path, number, err)
-		}
-		entries = append(entries, e)
-	}
-	return entries, nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
@@ -33,7 +34,7 @@ func matchKnownBugs(dir string, run reports.Run, plan scenarios.Plan, verdict ch
 		return nil
 	}
 	if run.FaultLog == nil {
-		run.FaultLog, _ = readFaults(dir) // savedFaultSummary reports a damaged journal
+		run.FaultLog, _ = stored.ReadFaults(dir) // savedFaultSummary reports a damaged journal
 	}
 	seen := known.Run{
 		Target: plan.Target, Version: run.Environment.Target, Faults: times.effectiveFaults(plan, run.FaultLog),

@@ -31,7 +31,7 @@ func addWorldNotes(run *reports.Run, plan scenarios.Plan, v checker.Verdict, not
 		}
 		if saysNoMessages(g) && seemsTested && isRequired {
 			g = gap.New(gap.Unavailable, g.Name, g.Reason+"; "+g.Switch)
-			run.SetSkipped(append(run.Skipped, g))
+			run.Skipped = append(run.Skipped, g)
 		}
 		if run.Subject != nil {
 			run.Subject.AddGaps(g)

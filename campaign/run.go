@@ -146,7 +146,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	run.Elapsed = int64(time.Since(began))
 	run.Environment = environment(how.target)
 	run.Partial, run.FaultLog, run.TraceHash = how.interrupted, how.faults, how.traceHash
-	run.SetSkipped(how.skipped)
+	run.Skipped = how.skipped
 	run.VM = how.vm
 	run.Faults = reports.NewFaultSummary(plan.Faults, how.faults, check.ContradictedFaults())
 	verdict := trustedVerdict(run, check.Verdict())

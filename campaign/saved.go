@@ -3,7 +3,7 @@ package campaign
 import (
 	"cmp"
 
-	"pestle/internal/rundir"
+	"pestle/campaign/stored"
 	"pestle/reports"
 	"pestle/scenarios"
 )
@@ -21,11 +21,11 @@ type Saved struct {
 // OpenSaved reads the directory of a finished run, including the brokers' logs. It writes
 // nothing.
 func OpenSaved(dir string) (Saved, error) {
-	file, err := reports.ReadVerdict(dir)
+	file, err := stored.ReadVerdict(dir)
 	if err != nil {
 		return Saved{}, err
 	}
-	plan, err := scenarios.ReadPlan(rundir.Plan(dir))
+	plan, err := stored.ReadPlan(dir)
 	if err != nil {
 		return Saved{}, err
 	}
@@ -33,7 +33,7 @@ func OpenSaved(dir string) (Saved, error) {
 	if err != nil {
 		return Saved{}, err
 	}
-	if run.FaultLog, err = readFaults(dir); err != nil {
+	if run.FaultLog, err = stored.ReadFaults(dir); err != nil {
 		return Saved{}, err
 	}
 	verdict := file.Verdict()

@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"pestle/campaign/internal/programs"
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/compose"
 	"pestle/faults"
-	"pestle/internal/gap"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/subject"
@@ -41,7 +41,7 @@ func subjectOf(plan scenarios.Plan, world string, otherSeeds []scenarios.Plan) (
 	var planned []faults.Fault
 	for _, p := range append([]scenarios.Plan{plan}, otherSeeds...) {
 		s.AddSettings(settingsOf(p.Target)...)
-		s.AddGaps(PlannedGaps(p)...)
+		s.AddGaps(p.Gaps()...)
 		planned = append(planned, p.Faults...)
 	}
 	if worlds.IsSimulated(world) {
@@ -63,7 +63,7 @@ func subjectOf(plan scenarios.Plan, world string, otherSeeds []scenarios.Plan) (
 // run has used since.
 func subjectOfRun(ctx context.Context, plan scenarios.Plan, o Options) (tested *subject.Subject, finish func()) {
 	if o.Replay != "" { // the files come from that run's image
-		earlier, _ := reports.ReadVerdict(o.Replay) // without a verdict, the subject is not known
+		earlier, _ := stored.ReadVerdict(o.Replay) // without a verdict, the subject is not known
 		return earlier.Subject, func() {}
 	}
 	_ = compose.PullImages(ctx, plan, o.Line) // the run tries again, and reports the error
@@ -99,26 +99,6 @@ func settingsOf(t scenarios.Target) (list []string) {
 		}
 	}
 	return list
-}
-
-// PlannedGaps returns what a plan leaves out of its scenario.
-func PlannedGaps(plan scenarios.Plan) (gaps []subject.Gap) {
-	for _, o := range plan.Omissions {
-		g := o.Gap()
-		lacksOnlyConsent := strings.Contains(g.Switch, "compose.allow")
-		if g.Replaced && len(plan.Target.Running) == 0 && !lacksOnlyConsent {
-			g.Switch = "run as root with --world process (in a container, with --privileged), or use --world vm, which needs no root"
-		}
-		gaps = append(gaps, g)
-	}
-	kills := slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.Kill })
-	if r, unsynced := plan.Target.CannotSync(); unsynced && kills {
-		gaps = append(gaps, gap.New(gap.Replaced, string(faults.PowerLoss), "Kills take the place of any power loss: "+r.Why+".").WithSwitch("use a newer target.version"))
-	}
-	if len(plan.Omitted) > 0 {
-		gaps = append(gaps, gap.New(gap.Unsupported, "unsupported", "The plan leaves out what this world or client cannot provide: "+strings.Join(plan.Omitted, ", ")+"."))
-	}
-	return gaps
 }
 
 // addBrokers adds the release and the program of the brokers.

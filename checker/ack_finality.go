@@ -20,8 +20,8 @@ func declareAckFinality() declaration {
 			{AckFinality, causeRedeliveredAfterFinish, "69eeb86f", nil, "message redelivered after it was durably finished"},
 		},
 		counters: []Counter{
-			{AckFinality, "durable-finishes", "finishes proven durable", "finishes proven durable", "finish proven durable"},
-			{AckFinality, "durable-finishes-before-failover", "finishes proven durable before their broker ended or another took over", "before a broker exit or failover", "before a broker exit or failover"},
+			{AckFinality, "durable-finishes", "finishes proven durable", "finish proven durable"},
+			{AckFinality, "durable-finishes-before-failover", "before a broker exit or failover", "before a broker exit or failover"},
 		},
 	}
 }

@@ -26,7 +26,7 @@ func declareAckPositionOrder() declaration {
 			{AckPositionOrder, causeStoredOutOfOrder, "e3c5c982", nil, "message stored at a lower offset than one that was acked earlier"},
 		},
 		counters: []Counter{
-			{AckPositionOrder, "acks-compared", "acks with one before them", "acks compared with an earlier ack", "ack compared with an earlier ack"},
+			{AckPositionOrder, "acks-compared", "acks compared with an earlier ack", "ack compared with an earlier ack"},
 		},
 	}
 }

@@ -45,10 +45,10 @@ func declareAdminCalls() declaration {
 			{AdminCalls, causeTopicLostMessage, "993302fa", nil, "new topic lost an acked message"},
 		},
 		counters: []Counter{
-			{AdminCalls, "calls-succeeded", "", "administrative calls that took effect", "administrative call that took effect"},
-			{AdminCalls, "calls-refused", "", "calls refused for a documented reason", "call refused for a documented reason"},
-			{AdminCalls, "catch-ups-checked", "", "checks that all replicas caught up", "check that all replicas caught up"},
-			{AdminCalls, "side-messages-read", "", "messages read from side topics", "message read from a side topic"},
+			{AdminCalls, "calls-succeeded", "administrative calls that took effect", "administrative call that took effect"},
+			{AdminCalls, "calls-refused", "calls refused for a documented reason", "call refused for a documented reason"},
+			{AdminCalls, "catch-ups-checked", "checks that all replicas caught up", "check that all replicas caught up"},
+			{AdminCalls, "side-messages-read", "messages read from side topics", "message read from a side topic"},
 		},
 	}
 }

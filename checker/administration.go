@@ -30,8 +30,8 @@ func declareAdministration() declaration {
 			{Administration, causeDiscardedMessageDelivered, "26239f07", nil, "message delivered after its channel was emptied or deleted"},
 		},
 		counters: []Counter{
-			{Administration, "pauses", "pauses", "topic or channel pauses", "topic or channel pause"},
-			{Administration, "channels-discarded", "channels emptied or deleted", "channels emptied or deleted", "channel emptied or deleted"},
+			{Administration, "pauses", "topic or channel pauses", "topic or channel pause"},
+			{Administration, "channels-discarded", "channels emptied or deleted", "channel emptied or deleted"},
 		},
 	}
 }

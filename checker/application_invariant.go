@@ -19,7 +19,7 @@ func declareApplicationInvariant() declaration {
 			{ApplicationInvariant, check.CauseInvariantNeverHeld, "04f9ca8e", nil, "invariant broken before any fault"},
 		},
 		counters: []Counter{
-			{ApplicationInvariant, "invariant-checks", "", "checks of the invariant", "check of the invariant"},
+			{ApplicationInvariant, "invariant-checks", "checks of the invariant", "check of the invariant"},
 		},
 	}
 }

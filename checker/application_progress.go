@@ -22,8 +22,8 @@ func declareApplicationProgress() declaration {
 			{ApplicationProgress, check.CauseNeedsInputs, "ac089c85", nil, "application took up interrupted work only when further inputs came"},
 		},
 		counters: []Counter{
-			{ApplicationProgress, "quiet-windows", "", "quiet windows with effects after a fault", "quiet window with effects after a fault"},
-			{ApplicationProgress, "recoveries", "", "recoveries from a fault", "recovery from a fault"},
+			{ApplicationProgress, "quiet-windows", "quiet windows with effects after a fault", "quiet window with effects after a fault"},
+			{ApplicationProgress, "recoveries", "recoveries from a fault", "recovery from a fault"},
 		},
 	}
 }

@@ -20,9 +20,9 @@ func declareAttemptsTruthful() declaration {
 			{AttemptsTruthful, causeAttemptsMiscounted, "0df38805", nil, "attempts field does not match the number of deliveries"},
 		},
 		counters: []Counter{
-			{AttemptsTruthful, "first-deliveries", "first deliveries counted", "first deliveries checked", "first delivery checked"},
-			{AttemptsTruthful, "redeliveries", "later deliveries counted", "redeliveries checked", "redelivery checked"},
-			{AttemptsTruthful, "deliveries-exempt", "deliveries exempt for a fault", "deliveries exempt because of a fault", "delivery exempt because of a fault"},
+			{AttemptsTruthful, "first-deliveries", "first deliveries checked", "first delivery checked"},
+			{AttemptsTruthful, "redeliveries", "redeliveries checked", "redelivery checked"},
+			{AttemptsTruthful, "deliveries-exempt", "deliveries exempt because of a fault", "delivery exempt because of a fault"},
 		},
 	}
 }

@@ -27,9 +27,9 @@ func declareBoundedMemory() declaration {
 			{BoundedMemory, causeTablesGrow, "0b3e3978", nil, "an idle broker has more table entries than expected"},
 		},
 		counters: []Counter{
-			{BoundedMemory, "max-growth-bytes", "bytes more than at the first, at most", "peak memory growth", "peak memory growth"},
-			{BoundedMemory, "memory-samples", "quiet points compared with the first", "memory samples", "memory sample"},
-			{BoundedMemory, "max-table-entries", "entries in tables, at most", "table entries at the peak", "table entry at the peak"},
+			{BoundedMemory, "max-growth-bytes", "peak memory growth", "peak memory growth"},
+			{BoundedMemory, "memory-samples", "memory samples", "memory sample"},
+			{BoundedMemory, "max-table-entries", "table entries at the peak", "table entry at the peak"},
 		},
 	}
 }

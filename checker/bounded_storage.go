@@ -25,8 +25,8 @@ func declareBoundedStorage() declaration {
 			{BoundedStorage, causeFilesGrow, "3efc48b2", nil, "disk usage far exceeds the size of the unfinished messages"},
 		},
 		counters: []Counter{
-			{BoundedStorage, "max-excess-bytes", "bytes beyond what was needed, at most", "peak excess disk usage", "peak excess disk usage"},
-			{BoundedStorage, "storage-samples", "looks at the files of a broker", "disk usage samples", "disk usage sample"},
+			{BoundedStorage, "max-excess-bytes", "peak excess disk usage", "peak excess disk usage"},
+			{BoundedStorage, "storage-samples", "disk usage samples", "disk usage sample"},
 		},
 	}
 }

@@ -15,7 +15,7 @@
 //		}
 //	}
 //	for _, p := range c.Verdict().Properties {
-//		fmt.Println(p.Slug, p.Status, p.Exposure)
+//		fmt.Println(p.Slug, p.Status, p.Counters)
 //	}
 //
 // Each event costs amortised O(1) time. Memory is dominated by open messages, whose full

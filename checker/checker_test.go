@@ -197,13 +197,16 @@ func TestOneViolationFailsItsPropertyAlone(t *testing.T) {
 	}
 }
 
+// ofSideTopics lists the properties that need a side topic.
+var ofSideTopics = []string{Conservation, RetrySpacing, OrderByKey, OneOwner, MulticastCompleteness, ReplayCompleteness, StaysGone}
+
 // wanted returns the expected status of p when only the property named by slug is violated.
 // The target is a queue, so properties about partition offsets do not apply.
 func wanted(p Property, slug string) Status {
 	switch {
 	case p.Slug == slug:
 		return Fail
-	case slices.Contains(ofLogs, p.Slug), p.Slug == TransactionIsolation, slices.Contains(ofSideTopics, p.Slug), p.Slug == DeliveryRules, p.Slug == ResponsesTruthful, slices.Contains(ofDiscovery, p.Slug), slices.Contains(ofApplications, p.Slug), p.Slug == ApplicationInvariant, p.Slug == AdminCalls, p.Slug == LastValue, p.Slug == EachTopic, p.Slug == ConfirmedFinish, p.Slug == Administration && p.Exposure["pauses"]+p.Exposure["channels emptied or deleted"] == 0:
+	case slices.Contains(ofLogs, p.Slug), p.Slug == TransactionIsolation, slices.Contains(ofSideTopics, p.Slug), p.Slug == DeliveryRules, p.Slug == ResponsesTruthful, slices.Contains(ofDiscovery, p.Slug), slices.Contains(ofApplications, p.Slug), p.Slug == ApplicationInvariant, p.Slug == AdminCalls, p.Slug == LastValue, p.Slug == EachTopic, p.Slug == ConfirmedFinish, p.Slug == Administration && p.Counters["pauses"]+p.Counters["channels-discarded"] == 0:
 		return NotApplicable
 	}
 	return Pass
@@ -300,7 +303,7 @@ func TestEmptyHistoryProvesNothing(t *testing.T) {
 	v := verdictOf(t, testConfig(), nil)
 	for _, p := range v.Properties {
 		if p.Status != Inconclusive || p.Reason == "" || len(p.Counters) == 0 {
-			t.Errorf("%s: %s (%s), exposure %v; want inconclusive with reason and exposure", p.Slug, p.Status, p.Reason, p.Exposure)
+			t.Errorf("%s: %s (%s), exposure %v; want inconclusive with reason and exposure", p.Slug, p.Status, p.Reason, p.Counters)
 		}
 		for name, n := range p.Counters {
 			if n != 0 {

@@ -196,7 +196,7 @@ func TestFinalityNeedsABrokerExitOrFailover(t *testing.T) {
 			}
 		}
 		p := verdictOf(t, testConfig(), events).property(t, AckFinality)
-		if got := p.Exposure["finishes proven durable before their broker ended or another took over"]; got != test.before || p.Status != test.status {
+		if got := p.Counters["durable-finishes-before-failover"]; got != test.before || p.Status != test.status {
 			t.Errorf("%s: %d proven before, %s, want %d, %s", name, got, p.Status, test.before, test.status)
 		}
 	}

@@ -14,13 +14,13 @@ func TestGeneratedCodesPage(t *testing.T) {
 	for _, c := range Causes() {
 		fmt.Fprintf(&b, "| `%s` | `%s` | `%s` | %s | %s |\n", c.Property, c.Code, c.Fingerprint, strings.Join(c.Aliases, ", "), meaning(c))
 	}
-	b.WriteString("\n## Exposure counters\n\n| property | code | key in `exposure` | label |\n|---|---|---|---|\n")
+	b.WriteString("\n## Exposure counters\n\n| property | code | label |\n|---|---|---|\n")
 	for _, c := range Counters() {
 		kind := ""
 		if strings.HasSuffix(c.Code, "-") {
 			kind = "KIND"
 		}
-		fmt.Fprintf(&b, "| `%s` | `%s` | %s | %s |\n", c.Property, c.Code+kind, c.LegacyKey+kind, c.Label+kind)
+		fmt.Fprintf(&b, "| `%s` | `%s` | %s |\n", c.Property, c.Code+kind, c.Label+kind)
 	}
 	b.WriteString("\n## Excuses\n\n| code | what happened | affects | ends |\n|---|---|---|---|\n")
 	for _, x := range Excuses() {

@@ -39,7 +39,7 @@ func declareComesBack() declaration {
 			{ComesBack, causeBrokerRefusesWork, "49dde10b", nil, "a restarted broker did no work"},
 		},
 		counters: []Counter{
-			{ComesBack, "brokers-recovered", "brokers ready again after a fault had ended them", "broker recoveries after a fault", "broker recovery after a fault"},
+			{ComesBack, "brokers-recovered", "broker recoveries after a fault", "broker recovery after a fault"},
 		},
 	}
 }

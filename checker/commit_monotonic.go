@@ -24,8 +24,8 @@ func declareCommitMonotonic() declaration {
 			{CommitMonotonic, causeCommitWentBack, "2be0310f", nil, "committed offset moved backwards"},
 		},
 		counters: []Counter{
-			{CommitMonotonic, "positions-committed", "positions committed", "offset commits", "offset commit"},
-			{CommitMonotonic, "consumers-resumed", "consumers that went on there", "resumes from a committed offset", "resume from a committed offset"},
+			{CommitMonotonic, "positions-committed", "offset commits", "offset commit"},
+			{CommitMonotonic, "consumers-resumed", "resumes from a committed offset", "resume from a committed offset"},
 		},
 	}
 }

@@ -23,7 +23,7 @@ func declareConfirmedFinish() declaration {
 			{ConfirmedFinish, causeRedeliveredAfterConfirmation, "b924e83b", nil, "message redelivered after the target had confirmed its finish"},
 		},
 		counters: []Counter{
-			{ConfirmedFinish, "finishes-confirmed", "", "finishes confirmed", "finish confirmed"},
+			{ConfirmedFinish, "finishes-confirmed", "finishes confirmed", "finish confirmed"},
 		},
 	}
 }

@@ -34,11 +34,11 @@ func declareConservation() declaration {
 			{Conservation, string(model.PassedOver), "ef62b53c", nil, "waiting message passed over, although no limit or request can have removed it"},
 		},
 		counters: []Counter{
-			{Conservation, "messages-accounted", "", "messages accounted for", "message accounted for"},
-			{Conservation, "channels-counted", "", "channels counted", "channel counted"},
-			{Conservation, "dead-letters", "", "dead letters", "dead letter"},
-			{Conservation, "messages-redriven", "", "messages redriven", "message redriven"},
-			{Conservation, "messages-expired", "", "messages expired", "message expired"},
+			{Conservation, "messages-accounted", "messages accounted for", "message accounted for"},
+			{Conservation, "channels-counted", "channels counted", "channel counted"},
+			{Conservation, "dead-letters", "dead letters", "dead letter"},
+			{Conservation, "messages-redriven", "messages redriven", "message redriven"},
+			{Conservation, "messages-expired", "messages expired", "message expired"},
 		},
 	}
 }

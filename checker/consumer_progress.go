@@ -32,9 +32,9 @@ func declareConsumerProgress() declaration {
 			{ConsumerProgress, causeNoDeliveryWhileAvailable, "ae266107", nil, "no delivery within the recovery bound although the target should have been available"},
 		},
 		counters: []Counter{
-			{ConsumerProgress, "quiet-windows", "quiet windows after a fault", "quiet windows after a fault", "quiet window after a fault"},
-			{ConsumerProgress, "messages-in-time", "messages of a window consumed in time", "messages delivered in time", "message delivered in time"},
-			{ConsumerProgress, "windows-with-backlog", "windows that a backlog outlasted", "windows that ended with a backlog", "window that ended with a backlog"},
+			{ConsumerProgress, "quiet-windows", "quiet windows after a fault", "quiet window after a fault"},
+			{ConsumerProgress, "messages-in-time", "messages delivered in time", "message delivered in time"},
+			{ConsumerProgress, "windows-with-backlog", "windows that ended with a backlog", "window that ended with a backlog"},
 		},
 	}
 }

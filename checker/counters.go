@@ -14,13 +14,12 @@ type counts map[string]int64
 // Only Label and Singular may change from one release to the next.
 //
 // A Code that ends with a hyphen stands for one counter per fault kind. The name of the
-// kind completes its Code, LegacyKey, Label and Singular.
+// kind completes its Code, Label and Singular.
 type Counter struct {
-	Property  string // Slug of the property that the counter belongs to.
-	Code      string // key in Property.Counters; unique within the property
-	LegacyKey string // key in Property.Exposure, the older format; empty for counters added since
-	Label     string // Human-readable text, printed after the number.
-	Singular  string // Replaces Label if the number is 1.
+	Property string // Slug of the property that the counter belongs to.
+	Code     string // key in Property.Counters; unique within the property
+	Label    string // Human-readable text, printed after the number.
+	Singular string // Replaces Label if the number is 1.
 }
 
 // InBytes reports whether the counter's value is a size in bytes.
@@ -41,8 +40,7 @@ type Count struct {
 	Value int64
 }
 
-// Counts returns the property's coverage counters, in the order of Counters. It also works
-// on verdicts of older releases, which have only the Exposure field. A counter that
+// Counts returns the property's coverage counters, in the order of Counters. A counter that
 // Counters does not list has its stored name as code and label.
 func (p Property) Counts() []Count { return p.countsIn(Counters()) }
 
@@ -57,36 +55,21 @@ func (p Property) Count(code string) int64 {
 }
 
 func (p Property) countsIn(counters []Counter) []Count {
-	values, name := p.Counters, func(c Counter) string { return c.Code }
-	if len(values) == 0 {
-		values, name = p.Exposure, func(c Counter) string { return c.LegacyKey }
-	}
 	var list []Count
 	rank := map[string]int{} // index in counters, by code
-	for _, stored := range slices.Sorted(maps.Keys(values)) {
+	for _, stored := range slices.Sorted(maps.Keys(p.Counters)) {
 		found := Counter{Property: p.Slug, Code: stored, Label: stored, Singular: stored}
 		rank[stored] = len(counters)
 		for i, c := range counters {
-			kind, begins := strings.CutPrefix(stored, name(c))
-			if c.Property == p.Slug && name(c) != "" && begins && (kind != "") == strings.HasSuffix(c.Code, "-") {
-				found = Counter{p.Slug, c.Code + kind, c.LegacyKey + kind, c.Label + kind, c.Singular + kind}
+			kind, begins := strings.CutPrefix(stored, c.Code)
+			if c.Property == p.Slug && begins && (kind != "") == strings.HasSuffix(c.Code, "-") {
+				found = Counter{p.Slug, c.Code + kind, c.Label + kind, c.Singular + kind}
 				rank[found.Code] = i
 				break
 			}
 		}
-		list = append(list, Count{found, values[stored]})
+		list = append(list, Count{found, p.Counters[stored]})
 	}
 	slices.SortStableFunc(list, func(a, b Count) int { return cmp.Compare(rank[a.Code], rank[b.Code]) })
 	return list
-}
-
-// legacyExposure returns the counters in the older format, keyed by LegacyKey.
-func legacyExposure(list []Count) Exposure {
-	exposure := Exposure{}
-	for _, c := range list {
-		if c.LegacyKey != "" {
-			exposure[c.LegacyKey] = c.Value
-		}
-	}
-	return exposure
 }

@@ -5,27 +5,21 @@ import (
 	"testing"
 )
 
-// The code and legacy key of a released counter never change, even if all labels are
-// reworded. The counter is also found in an old verdict that has only legacy keys.
-func TestStaticReleasedCountersKeepTheirCodesAndKeys(t *testing.T) {
+// The code of a released counter never changes, even if all labels are reworded.
+func TestStaticReleasedCountersKeepTheirCodes(t *testing.T) {
 	reworded := Counters()
 	for i := range reworded {
 		reworded[i].Label = "in other words: " + reworded[i].Label
 	}
-	rows := releasedRows(t, "released-counters.tsv", 3)
+	rows := releasedRows(t, "released-counters.tsv", 2)
 	if len(rows) != len(reworded) {
 		t.Errorf("testdata/released-counters.tsv has %d counters, Counters has %d", len(rows), len(reworded))
 	}
 	for _, row := range rows {
-		slug, code, key := row[0], row[1], row[2]
-		forms := []Property{{Slug: slug, Counters: counts{code: 7}}, {Slug: slug, Exposure: Exposure{key: 7}}}
-		if key == "-" {
-			forms, key = forms[:1], ""
-		}
-		for _, p := range forms {
-			if got := p.countsIn(reworded); len(got) != 1 || got[0].Code != code || got[0].LegacyKey != key || got[0].Label == code || p.Count(code) != 7 {
-				t.Errorf("%+v is read as %+v, want the code %q and the key %q", p, got, code, key)
-			}
+		slug, code := row[0], row[1]
+		p := Property{Slug: slug, Counters: counts{code: 7}}
+		if got := p.countsIn(reworded); len(got) != 1 || got[0].Code != code || got[0].Label == code || p.Count(code) != 7 {
+			t.Errorf("%+v is read as %+v, want the code %q", p, got, code)
 		}
 	}
 }
@@ -33,7 +27,7 @@ func TestStaticReleasedCountersKeepTheirCodesAndKeys(t *testing.T) {
 func TestStaticEveryReportedCounterIsListed(t *testing.T) {
 	for _, p := range verdictOf(t, testConfig(), clean.events(t)).Properties {
 		for _, c := range p.Counts() {
-			if c.LegacyKey == "" && !slices.Contains(Counters(), c.Counter) {
+			if c.Label == c.Code && !slices.Contains(Counters(), c.Counter) {
 				t.Errorf("%s reports the counter %q, which Counters does not list", p.Slug, c.Code)
 			}
 		}
@@ -49,7 +43,7 @@ func TestOvertakenMessageIsCountedUntilDelivered(t *testing.T) {
 		111 p1 ack 2
 		120 o1 consume p1-2 @2`
 	for want, s := range []script{overtaken.edit(t, "+ 130 o1 consume p1-1 @1"), overtaken} {
-		if got := verdictOf(t, testConfig(), s.events(t)).property(t, NoDataLoss).Exposure["acked messages passed over so far"]; got != int64(want) {
+		if got := verdictOf(t, testConfig(), s.events(t)).property(t, NoDataLoss).Counters["messages-passed-over"]; got != int64(want) {
 			t.Errorf("%d messages are passed over, want %d", got, want)
 		}
 	}

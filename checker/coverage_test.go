@@ -97,48 +97,48 @@ func TestMissingExposureIsInconclusive(t *testing.T) {
 // TestExposureOfCleanRun pins the coverage counters of the passing baseline run.
 func TestExposureOfCleanRun(t *testing.T) {
 	v := verdictOf(t, testConfig(), clean.events(t))
-	want := map[string]Exposure{
+	want := map[string]counts{
 		NoDataCorruption: {
-			"messages checked": 40, "messages without a checksum": 0,
-			"messages of the least sizes": 11, "messages of the largest sizes": 2,
+			"messages-checked": 40, "messages-without-checksum": 0,
+			"smallest-messages": 11, "largest-messages": 2,
 		},
-		NoPhantomMessages: {"messages consumed": 40},
-		MessageOrdering: {"first deliveries compared": 18, "faults that separated an ordered pair": 3,
-			"messages that came back to their consumer after its connection was lost": 0},
+		NoPhantomMessages: {"messages-consumed": 40},
+		MessageOrdering: {"first-deliveries": 18, "faults-between-ordered-messages": 3,
+			"redeliveries-after-disconnect": 0},
 		NoDataLoss: {
-			"messages acked": 17, "messages seen still stored": 0, "acked messages passed over so far": 0,
-			"channels proven drained":                         2,
-			"acked messages in flight or stored during kill":  5,
-			"acked messages in flight or stored during pause": 2,
+			"messages-acked": 17, "messages-stored": 0, "messages-passed-over": 0,
+			"channels-proven-drained": 2,
+			"acked-during-kill":       5,
+			"acked-during-pause":      2,
 		},
-		ProducerProgress: {"quiet windows after a fault": 1, "windows with sends, over all producers": 2},
+		ProducerProgress: {"quiet-windows": 1, "windows-with-sends": 2},
 		ConsumerProgress: {
-			"quiet windows after a fault": 1, "messages of a window consumed in time": 8,
-			"windows that a backlog outlasted": 0,
+			"quiet-windows": 1, "messages-in-time": 8,
+			"windows-with-backlog": 0,
 		},
 		DeliveryGuarantee: {
-			"messages consumed": 40, "retries": 3, "second positions of an id": 0,
-			"duplicates consumed": 2, "duplicates explained": 2,
+			"messages-consumed": 40, "retries": 3, "extra-copies": 0,
+			"duplicates": 2, "duplicates-explained": 2,
 		},
-		AckFinality: {"finishes proven durable": 18, "finishes proven durable before their broker ended or another took over": 1},
-		Drain:       {"channels drained": 2},
-		FlowControl: {"deliveries counted by their client": 40, "deliveries that filled the window": 19, "deliveries after RDY had changed": 0},
+		AckFinality: {"durable-finishes": 18, "durable-finishes-before-failover": 1},
+		Drain:       {"channels-drained": 2},
+		FlowControl: {"deliveries-counted": 40, "deliveries-at-limit": 19, "deliveries-after-rdy-change": 0},
 		NotEarly: {
-			"deferred deliveries judged": 2, "deliveries after a delayed requeue judged": 0,
-			"deliveries exempt for a wrong clock or a fault": 0,
+			"deferred-deliveries": 2, "requeued-deliveries": 0,
+			"deliveries-exempt": 0,
 		},
-		Punctual:         {"messages held back that came in time": 2, "late ones exempt for a fault or a backlog": 0},
-		AttemptsTruthful: {"first deliveries counted": 24, "later deliveries counted": 1, "deliveries exempt for a fault": 15},
-		Refusals:         {"sends refused": 0, "sends without an answer": 0, "connections of consumers that ended": 0},
-		BoundedMemory:    {"quiet points compared with the first": 1, "bytes more than at the first, at most": 900, "entries in tables, at most": 0},
-		BoundedStorage:   {"looks at the files of a broker": 1, "bytes beyond what was needed, at most": 2288},
-		ComesBack:        {"brokers ready again after a fault had ended them": 1},
-		Invariants:       {"clusters watched from inside": 1},
+		Punctual:         {"delayed-in-time": 2, "late-exempt": 0},
+		AttemptsTruthful: {"first-deliveries": 24, "redeliveries": 1, "deliveries-exempt": 15},
+		Refusals:         {"sends-refused": 0, "sends-unanswered": 0, "consumer-disconnects": 0},
+		BoundedMemory:    {"memory-samples": 1, "max-growth-bytes": 900, "max-table-entries": 0},
+		BoundedStorage:   {"storage-samples": 1, "max-excess-bytes": 2288},
+		ComesBack:        {"brokers-recovered": 1},
+		Invariants:       {"clusters-watched": 1},
 	}
-	got := map[string]Exposure{}
+	got := map[string]counts{}
 	for _, p := range v.Properties {
 		if p.Status != NotApplicable {
-			got[p.Slug] = p.Exposure
+			got[p.Slug] = p.Counters
 		}
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -149,7 +149,7 @@ func TestExposureOfCleanRun(t *testing.T) {
 // TestExposureOfOneMessage adds one message to a passing history, and checks how that
 // changes the coverage counters.
 func TestExposureOfOneMessage(t *testing.T) {
-	const during = "acked messages in flight or stored during pause"
+	const during = "acked-during-pause"
 	pause := []string{"+ 7200 h fault pause broker-1 effective 9", "+ 7300 h fault pause broker-1 ended 9"}
 	message := func(sent, acked, ordered, shared string) []string {
 		return []string{"+ " + sent + " p1 attempt 70", "+ " + acked + " p1 ack 70",
@@ -171,14 +171,14 @@ func TestExposureOfOneMessage(t *testing.T) {
 		{"never acked", []string{"+ 7100 p1 attempt 70", "+ 7220 o1 consume p1-70 @70", pause[0], pause[1]}, NoDataLoss, during, 0},
 		{"never consumed", []string{"+ 7100 p1 attempt 70", "+ 7110 p1 ack 70", pause[0], pause[1]}, NoDataLoss, during, 1},
 
-		{"in a window", message("5500", "5501", "5502", "5503"), ConsumerProgress, "messages of a window consumed in time", 2},
-		{"in a window, consumed before the ack", message("5500", "5503", "5501", "5502"), ConsumerProgress, "messages of a window consumed in time", 2},
+		{"in a window", message("5500", "5501", "5502", "5503"), ConsumerProgress, "messages-in-time", 2},
+		{"in a window, consumed before the ack", message("5500", "5503", "5501", "5502"), ConsumerProgress, "messages-in-time", 2},
 		{"in a window, deferred, consumed before the ack", []string{"+ 5500 p1 attempt 70 defer=1", "+ 5501 o1 consume p1-70 @70",
-			"+ 5502 s1 consume p1-70 @70", "+ 5503 p1 ack 70"}, ConsumerProgress, "messages of a window consumed in time", 0},
-		{"in a window, on one channel after it", message("5500", "5501", "5502", "6100"), ConsumerProgress, "messages of a window consumed in time", 1},
+			"+ 5502 s1 consume p1-70 @70", "+ 5503 p1 ack 70"}, ConsumerProgress, "messages-in-time", 0},
+		{"in a window, on one channel after it", message("5500", "5501", "5502", "6100"), ConsumerProgress, "messages-in-time", 1},
 	} {
-		before := verdictOf(t, testConfig(), clean.events(t)).property(t, test.slug).Exposure[test.entry]
-		after := verdictOf(t, testConfig(), clean.edit(t, test.edits...).events(t)).property(t, test.slug).Exposure[test.entry]
+		before := verdictOf(t, testConfig(), clean.events(t)).property(t, test.slug).Counters[test.entry]
+		after := verdictOf(t, testConfig(), clean.edit(t, test.edits...).events(t)).property(t, test.slug).Counters[test.entry]
 		if after-before != test.more {
 			t.Errorf("%s: %s went from %d to %d, want %d more", test.name, test.entry, before, after, test.more)
 		}

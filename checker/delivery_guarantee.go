@@ -28,13 +28,13 @@ func declareDeliveryGuarantee() declaration {
 			{DeliveryGuarantee, causeRetryStoredAgain, "df0d8a28", nil, "message stored twice despite its idempotency key"},
 		},
 		counters: []Counter{
-			{DeliveryGuarantee, "messages-consumed", "messages consumed", "messages consumed", "message consumed"},
-			{DeliveryGuarantee, "duplicates", "duplicates consumed", "duplicates", "duplicate"},
-			{DeliveryGuarantee, "duplicates-explained", "duplicates explained", "with a known cause", "with a known cause"},
-			{DeliveryGuarantee, "retries", "retries", "send retries", "send retry"},
-			{DeliveryGuarantee, "extra-copies", "second positions of an id", "extra copies stored by retries", "extra copy stored by retries"},
-			{DeliveryGuarantee, "retries-deduplicated", "", "retries that met a stored message", "retry that met a stored message"},
-			{DeliveryGuarantee, "deliveries-at-risk", "", "deliveries after a fault or a retry", "delivery after a fault or a retry"},
+			{DeliveryGuarantee, "messages-consumed", "messages consumed", "message consumed"},
+			{DeliveryGuarantee, "duplicates", "duplicates", "duplicate"},
+			{DeliveryGuarantee, "duplicates-explained", "with a known cause", "with a known cause"},
+			{DeliveryGuarantee, "retries", "send retries", "send retry"},
+			{DeliveryGuarantee, "extra-copies", "extra copies stored by retries", "extra copy stored by retries"},
+			{DeliveryGuarantee, "retries-deduplicated", "retries that met a stored message", "retry that met a stored message"},
+			{DeliveryGuarantee, "deliveries-at-risk", "deliveries after a fault or a retry", "delivery after a fault or a retry"},
 		},
 	}
 }

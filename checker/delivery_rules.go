@@ -23,7 +23,7 @@ func declareDeliveryRules() declaration {
 			{DeliveryRules, string(model.Stalled), "244939aa", nil, "message not delivered although it was due and a consumer was idle"},
 		},
 		counters: []Counter{
-			{DeliveryRules, "deliveries-checked", "", "deliveries checked", "delivery checked"},
+			{DeliveryRules, "deliveries-checked", "deliveries checked", "delivery checked"},
 		},
 	}
 }

@@ -31,8 +31,8 @@ func declareDirectoryTruth() declaration {
 			{DirectoryTruth, causeUnknownListed, "eb122982", nil, "directory listed an address that no broker has"},
 		},
 		counters: []Counter{
-			{DirectoryTruth, "listings-checked", "", "listings of a live broker checked", "listing of a live broker checked"},
-			{DirectoryTruth, "departures-checked", "", "departures of a broker from a directory", "departure of a broker from a directory"},
+			{DirectoryTruth, "listings-checked", "listings of a live broker checked", "listing of a live broker checked"},
+			{DirectoryTruth, "departures-checked", "departures of a broker from a directory", "departure of a broker from a directory"},
 		},
 	}
 }

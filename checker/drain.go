@@ -29,8 +29,8 @@ func declareDrain() declaration {
 			{Drain, causeMessageStuck, "94e7cd4a", nil, "a work queue stores a message that it does not deliver"},
 		},
 		counters: []Counter{
-			{Drain, "channels-drained", "channels drained", "channels drained", "channel drained"},
-			{Drain, "messages-at-delivery-limit", "", "messages kept after their last allowed delivery", "message kept after its last allowed delivery"},
+			{Drain, "channels-drained", "channels drained", "channel drained"},
+			{Drain, "messages-at-delivery-limit", "messages kept after their last allowed delivery", "message kept after its last allowed delivery"},
 		},
 	}
 }

@@ -47,11 +47,11 @@ func declareEachTopic() declaration {
 			{EachTopic, causeTopicLagsBehind, "2ebe2838", nil, "a replica of a side topic did not catch up after the faults"},
 		},
 		counters: []Counter{
-			{EachTopic, "topics-checked", "", "side topics read on every replica and drained", "side topic read on every replica and drained"},
-			{EachTopic, "topics-unchecked", "", "side topics that could not be read on every replica and drained", "side topic that could not be read on every replica and drained"},
-			{EachTopic, "operations-during-faults", "", "operations accepted during a broker's fault, or up to 1 s before it", "operation accepted during a broker's fault, or up to 1 s before it"},
-			{EachTopic, "operations-accepted", "", "operations accepted", "operation accepted"},
-			{EachTopic, "topic-messages-acked", "", "messages acked by side topics", "message acked by a side topic"},
+			{EachTopic, "topics-checked", "side topics read on every replica and drained", "side topic read on every replica and drained"},
+			{EachTopic, "topics-unchecked", "side topics that could not be read on every replica and drained", "side topic that could not be read on every replica and drained"},
+			{EachTopic, "operations-during-faults", "operations accepted during a broker's fault, or up to 1 s before it", "operation accepted during a broker's fault, or up to 1 s before it"},
+			{EachTopic, "operations-accepted", "operations accepted", "operation accepted"},
+			{EachTopic, "topic-messages-acked", "messages acked by side topics", "message acked by a side topic"},
 		},
 	}
 }

@@ -18,7 +18,7 @@ func declareEffectOrder() declaration {
 			{EffectOrder, check.CauseEffectOvertaken, "e8368f41", nil, "effect came after that of a later input with the same key"},
 		},
 		counters: []Counter{
-			{EffectOrder, "pairs-checked", "", "pairs of inputs with one key checked", "pair of inputs with one key checked"},
+			{EffectOrder, "pairs-checked", "pairs of inputs with one key checked", "pair of inputs with one key checked"},
 		},
 	}
 }

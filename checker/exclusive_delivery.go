@@ -20,8 +20,8 @@ func declareExclusiveDelivery() declaration {
 			{ExclusiveDelivery, causePartitionShared, "b71ddb6d", nil, "one partition assigned to two consumers at once"},
 		},
 		counters: []Counter{
-			{ExclusiveDelivery, "partitions-assigned", "partitions given to a consumer", "partition assignments", "partition assignment"},
-			{ExclusiveDelivery, "partitions-reassigned", "partitions given to another one", "reassignments to another consumer", "reassignment to another consumer"},
+			{ExclusiveDelivery, "partitions-assigned", "partition assignments", "partition assignment"},
+			{ExclusiveDelivery, "partitions-reassigned", "reassignments to another consumer", "reassignment to another consumer"},
 		},
 	}
 }

@@ -24,9 +24,9 @@ func declareFlowControl() declaration {
 			{FlowControl, causeRDYExceeded, "280b61ee", nil, "more messages in flight to a consumer than its RDY count allows"},
 		},
 		counters: []Counter{
-			{FlowControl, "deliveries-counted", "deliveries counted by their client", "deliveries checked", "delivery checked"},
-			{FlowControl, "deliveries-at-limit", "deliveries that filled the window", "at the RDY limit", "at the RDY limit"},
-			{FlowControl, "deliveries-after-rdy-change", "deliveries after RDY had changed", "after a RDY change", "after a RDY change"},
+			{FlowControl, "deliveries-counted", "deliveries checked", "delivery checked"},
+			{FlowControl, "deliveries-at-limit", "at the RDY limit", "at the RDY limit"},
+			{FlowControl, "deliveries-after-rdy-change", "after a RDY change", "after a RDY change"},
 		},
 	}
 }

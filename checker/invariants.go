@@ -72,9 +72,9 @@ func declareInvariants() declaration {
 			{Invariants, "overload-throughput", "eda412fc", nil, "overload-throughput"},
 		},
 		counters: []Counter{
-			{Invariants, "brokers-measured", "brokers measured from outside", "brokers checked for leaked descriptors and disk space", "broker checked for leaked descriptors and disk space"},
-			{Invariants, "clusters-watched", "clusters watched from inside", "clusters checked internally", "cluster checked internally"},
-			{Invariants, "neighbour-checks", "looks at what its neighbours were promised", "checks by background clients", "check by background clients"},
+			{Invariants, "brokers-measured", "brokers checked for leaked descriptors and disk space", "broker checked for leaked descriptors and disk space"},
+			{Invariants, "clusters-watched", "clusters checked internally", "cluster checked internally"},
+			{Invariants, "neighbour-checks", "checks by background clients", "check by background clients"},
 		},
 	}
 }

@@ -27,7 +27,7 @@ func declareJoin() declaration {
 			{Join, causeNeverReached, "ff20d2b6", nil, "no consumer connected to a listed broker"},
 		},
 		counters: []Counter{
-			{Join, "arrivals-listed", "", "arrivals of a broker in a directory", "arrival of a broker in a directory"},
+			{Join, "arrivals-listed", "arrivals of a broker in a directory", "arrival of a broker in a directory"},
 		},
 	}
 }

@@ -44,9 +44,9 @@ func declareLastValue() declaration {
 			{LastValue, causeStoreStuck, "3514cdae", nil, "a store or replica took no more writes after the faults"},
 		},
 		counters: []Counter{
-			{LastValue, "keys-written", "", "keys written", "key written"},
-			{LastValue, "replicas-read", "", "replicas read", "replica read"},
-			{LastValue, "values-replaced", "", "values overwritten or deleted", "value overwritten or deleted"},
+			{LastValue, "keys-written", "keys written", "key written"},
+			{LastValue, "replicas-read", "replicas read", "replica read"},
+			{LastValue, "values-replaced", "values overwritten or deleted", "value overwritten or deleted"},
 		},
 	}
 }

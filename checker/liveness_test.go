@@ -49,8 +49,8 @@ func TestWindowBeforeAnyFaultProvesNothing(t *testing.T) {
 		3000 h phase quiet-end`
 	v := verdictOf(t, testConfig(), calm.events(t))
 	for _, slug := range []string{ProducerProgress, ConsumerProgress} {
-		if p := v.property(t, slug); p.Status != Inconclusive || p.Exposure["quiet windows after a fault"] != 0 {
-			t.Errorf("%s: %s with %v, want inconclusive without a window", slug, p.Status, p.Exposure)
+		if p := v.property(t, slug); p.Status != Inconclusive || p.Counters["quiet-windows"] != 0 {
+			t.Errorf("%s: %s with %v, want inconclusive without a window", slug, p.Status, p.Counters)
 		}
 	}
 }
@@ -118,8 +118,8 @@ func TestBacklogIsCheckedUntilItsLastMessage(t *testing.T) {
 	cfg.Recovery = 2.1e9
 	s := clean.edit(t, "- 1006 s1 consume p1-4 @6", "+ 4000 s1 consume p1-4 @6",
 		"+ 5490 p1 attempt 60", "+ 5491 p1 ack 60", "+ 5492 o1 consume p1-60 @60", "+ 5500 s1 consume p1-60 @60")
-	if p := verdictOf(t, cfg, s.events(t)).property(t, ConsumerProgress); p.Status != Pass || p.Exposure["windows that a backlog outlasted"] != 1 {
-		t.Errorf("want pass with a backlog that outlasted a window, got %s %v %v", p.Status, p.Exposure, p.Violations)
+	if p := verdictOf(t, cfg, s.events(t)).property(t, ConsumerProgress); p.Status != Pass || p.Counters["windows-with-backlog"] != 1 {
+		t.Errorf("want pass with a backlog that outlasted a window, got %s %v %v", p.Status, p.Counters, p.Violations)
 	}
 }
 
@@ -131,8 +131,8 @@ func TestBacklogMayWaitForTheRecoveryBound(t *testing.T) {
 	s := clean.edit(t, "- 2612 s2 consume p2-6 @11", "+ 3050 s2 consume p2-6 @11", "- 2512 s1 consume p1-6 @10", "+ 3051 s1 consume p1-6 @10",
 		"- 611 s1 consume p1-2 @3", "- 612 s1 finish p1-2 @3", "+ 4100 s1 consume p1-2 @3",
 		"- 1006 s1 consume p1-4 @6", "+ 5500 s1 consume p1-4 @6")
-	if p := verdictOf(t, cfg, s.events(t)).property(t, ConsumerProgress); p.Status != Pass || p.Exposure["windows that a backlog outlasted"] != 1 {
-		t.Errorf("want pass with a backlog that outlasted the window, got %s %v %v", p.Status, p.Exposure, p.Violations)
+	if p := verdictOf(t, cfg, s.events(t)).property(t, ConsumerProgress); p.Status != Pass || p.Counters["windows-with-backlog"] != 1 {
+		t.Errorf("want pass with a backlog that outlasted the window, got %s %v %v", p.Status, p.Counters, p.Violations)
 	}
 }
 

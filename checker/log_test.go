@@ -70,7 +70,7 @@ func TestConsumedMessagesOfALogCountAsStored(t *testing.T) {
 	for edit, want := range map[string]int64{"+ 406 h tick": 6, "- 406 h read-back": 0} {
 		cfg := logConfig()
 		v := verdictOf(t, cfg, cleanLog.edit(t, edit, "+ 350 h fault pause broker-1 effective 2", "+ 360 h fault pause broker-1 ended 2").events(t))
-		if got := v.property(t, NoDataLoss).Exposure["acked messages in flight or stored during pause"]; got != want {
+		if got := v.property(t, NoDataLoss).Counters["acked-during-pause"]; got != want {
 			t.Errorf("%s: %d messages, want %d", edit, got, want)
 		}
 	}

@@ -29,9 +29,9 @@ func declareMessageOrdering() declaration {
 			{MessageOrdering, causeRedeliveredOutOfOrder, "e1c0bb38", nil, "message redelivered out of order after a lost connection"},
 		},
 		counters: []Counter{
-			{MessageOrdering, "first-deliveries", "first deliveries compared", "first deliveries checked", "first delivery checked"},
-			{MessageOrdering, "faults-between-ordered-messages", "faults that separated an ordered pair", "faults between ordered messages", "fault between ordered messages"},
-			{MessageOrdering, "redeliveries-after-disconnect", "messages that came back to their consumer after its connection was lost", "redeliveries after a disconnect", "redelivery after a disconnect"},
+			{MessageOrdering, "first-deliveries", "first deliveries checked", "first delivery checked"},
+			{MessageOrdering, "faults-between-ordered-messages", "faults between ordered messages", "fault between ordered messages"},
+			{MessageOrdering, "redeliveries-after-disconnect", "redeliveries after a disconnect", "redelivery after a disconnect"},
 		},
 	}
 }

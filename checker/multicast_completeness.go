@@ -25,7 +25,7 @@ func declareMulticastCompleteness() declaration {
 			{MulticastCompleteness, string(model.PrivateLeaked), "a6c4ba9f", nil, "one channel's private message reached another channel"},
 		},
 		counters: []Counter{
-			{MulticastCompleteness, "copies-checked", "", "copies of messages checked", "copy of a message checked"},
+			{MulticastCompleteness, "copies-checked", "copies of messages checked", "copy of a message checked"},
 		},
 	}
 }

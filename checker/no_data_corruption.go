@@ -28,10 +28,10 @@ func declareNoDataCorruption() declaration {
 			{NoDataCorruption, causeChecksumMismatch, "8a989978", nil, "checksum or size differs from what was sent"},
 		},
 		counters: []Counter{
-			{NoDataCorruption, "messages-checked", "messages checked", "messages checked", "message checked"},
-			{NoDataCorruption, "messages-without-checksum", "messages without a checksum", "messages without a checksum", "message without a checksum"},
-			{NoDataCorruption, "smallest-messages", "messages of the least sizes", "near the minimum size", "near the minimum size"},
-			{NoDataCorruption, "largest-messages", "messages of the largest sizes", "near the maximum size", "near the maximum size"},
+			{NoDataCorruption, "messages-checked", "messages checked", "message checked"},
+			{NoDataCorruption, "messages-without-checksum", "messages without a checksum", "message without a checksum"},
+			{NoDataCorruption, "smallest-messages", "near the minimum size", "near the minimum size"},
+			{NoDataCorruption, "largest-messages", "near the maximum size", "near the maximum size"},
 		},
 	}
 }

@@ -54,14 +54,14 @@ func declareNoDataLoss() declaration {
 			{NoDataLoss, CauseDuplicateAckLost, "6ec76438", nil, "message acked only as a duplicate, and neither delivered nor still stored"},
 		},
 		counters: []Counter{
-			{NoDataLoss, "messages-acked", "messages acked", "messages acked", "message acked"},
-			{NoDataLoss, "messages-expired-unread", "", "messages expired before a channel finished them", "message expired before a channel finished it"},
-			{NoDataLoss, "channels-proven-drained", "channels proven drained", "channels fully drained", "channel fully drained"},
-			{NoDataLoss, "messages-stored", "messages seen still stored", "messages still stored", "message still stored"},
-			{NoDataLoss, "messages-read-back", "messages read back", "messages read back", "message read back"},
-			{NoDataLoss, "messages-expired", "", "messages expired after they were consumed", "message expired after it was consumed"},
-			{NoDataLoss, "acked-during-", "acked messages in flight or stored during ", "acked messages at risk during ", "acked message at risk during "},
-			{NoDataLoss, "messages-passed-over", "acked messages passed over so far", "undelivered messages overtaken by later ones", "undelivered message overtaken by later ones"},
+			{NoDataLoss, "messages-acked", "messages acked", "message acked"},
+			{NoDataLoss, "messages-expired-unread", "messages expired before a channel finished them", "message expired before a channel finished it"},
+			{NoDataLoss, "channels-proven-drained", "channels fully drained", "channel fully drained"},
+			{NoDataLoss, "messages-stored", "messages still stored", "message still stored"},
+			{NoDataLoss, "messages-read-back", "messages read back", "message read back"},
+			{NoDataLoss, "messages-expired", "messages expired after they were consumed", "message expired after it was consumed"},
+			{NoDataLoss, "acked-during-", "acked messages at risk during ", "acked message at risk during "},
+			{NoDataLoss, "messages-passed-over", "undelivered messages overtaken by later ones", "undelivered message overtaken by later ones"},
 		},
 	}
 }

@@ -7,7 +7,7 @@ import (
 func TestLossInOneChannelOutranksAnUnprovenDrainOfAnother(t *testing.T) {
 	v := verdictOf(t, testConfig(), clean.edit(t, "- 1005 o1 consume p1-4 @6", "- 8501 h drained shared").events(t))
 	p := v.property(t, NoDataLoss)
-	if p.Status != Fail || p.Total != 1 || p.Exposure["channels proven drained"] != 1 {
+	if p.Status != Fail || p.Total != 1 || p.Counters["channels-proven-drained"] != 1 {
 		t.Errorf("want one loss and one proven channel, got %s", explain(v))
 	}
 }

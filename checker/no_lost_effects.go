@@ -21,7 +21,7 @@ func declareNoLostEffects() declaration {
 			{NoLostEffects, check.CauseSetAside, "4798cd5a", nil, "acked input ended in a dead-letter queue or a list of failed jobs"},
 		},
 		counters: []Counter{
-			{NoLostEffects, "inputs-with-effect", "", "acked inputs had their effect", "acked input had its effect"},
+			{NoLostEffects, "inputs-with-effect", "acked inputs had their effect", "acked input had its effect"},
 		},
 	}
 }

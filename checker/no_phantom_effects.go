@@ -19,7 +19,7 @@ func declareNoPhantomEffects() declaration {
 			{NoPhantomEffects, check.CauseEffectOfRefused, "a94ff075", nil, "effect of an input that was refused or aborted"},
 		},
 		counters: []Counter{
-			{NoPhantomEffects, "effects", "", "effects checked", "effect checked"},
+			{NoPhantomEffects, "effects", "effects checked", "effect checked"},
 		},
 	}
 }

@@ -32,7 +32,7 @@ func declareNoPhantomMessages() declaration {
 			{NoPhantomMessages, causeNeverSentToTopic, "71279797", nil, "no producer sent this message ID to this topic"},
 		},
 		counters: []Counter{
-			{NoPhantomMessages, "messages-consumed", "messages consumed", "messages consumed", "message consumed"},
+			{NoPhantomMessages, "messages-consumed", "messages consumed", "message consumed"},
 		},
 	}
 }

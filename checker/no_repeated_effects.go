@@ -18,8 +18,8 @@ func declareNoRepeatedEffects() declaration {
 			{NoRepeatedEffects, check.CauseEffectRepeated, "051c7e8b", nil, "input had its effect more than once"},
 		},
 		counters: []Counter{
-			{NoRepeatedEffects, "inputs-checked", "", "inputs checked", "input checked"},
-			{NoRepeatedEffects, "inputs-resent", "", "of them sent more than once", "of them sent more than once"},
+			{NoRepeatedEffects, "inputs-checked", "inputs checked", "input checked"},
+			{NoRepeatedEffects, "inputs-resent", "of them sent more than once", "of them sent more than once"},
 		},
 	}
 }

@@ -24,9 +24,9 @@ func declareNotEarly() declaration {
 			{NotEarly, causeRequeuedEarly, "72e4a2ad", nil, "requeued message delivered before its delay had passed"},
 		},
 		counters: []Counter{
-			{NotEarly, "deferred-deliveries", "deferred deliveries judged", "deferred deliveries checked", "deferred delivery checked"},
-			{NotEarly, "requeued-deliveries", "deliveries after a delayed requeue judged", "delayed requeues checked", "delayed requeue checked"},
-			{NotEarly, "deliveries-exempt", "deliveries exempt for a wrong clock or a fault", "deliveries exempt because of a fault", "delivery exempt because of a fault"},
+			{NotEarly, "deferred-deliveries", "deferred deliveries checked", "deferred delivery checked"},
+			{NotEarly, "requeued-deliveries", "delayed requeues checked", "delayed requeue checked"},
+			{NotEarly, "deliveries-exempt", "deliveries exempt because of a fault", "delivery exempt because of a fault"},
 		},
 	}
 }

@@ -115,7 +115,7 @@ func TestDeferredMessagesWait(t *testing.T) {
 func TestRedeliveryIsNotABacklog(t *testing.T) {
 	v := verdictOf(t, testConfig(), clean.edit(t, "- 612 s1 finish p1-2 @3", "+ 612 s1 forgot p1-2 @3",
 		"+ 5950 s2 consume p1-2 @3 attempts=2").events(t))
-	if p := v.property(t, ConsumerProgress); p.Status != Pass || p.Exposure["windows that a backlog outlasted"] != 0 {
+	if p := v.property(t, ConsumerProgress); p.Status != Pass || p.Counters["windows-with-backlog"] != 0 {
 		t.Errorf("%s", explain(v))
 	}
 }

@@ -26,9 +26,9 @@ func declareOneOwner() declaration {
 			{OneOwner, string(model.UnevenShares), "47939f0b", nil, "a client owned more than its share of the partitions"},
 		},
 		counters: []Counter{
-			{OneOwner, "deliveries-checked", "", "deliveries checked", "delivery checked"},
-			{OneOwner, "partitions-moved", "", "moves of a partition to another consumer", "move of a partition to another consumer"},
-			{OneOwner, "deliveries-exempt", "", "deliveries exempt because of a fault", "delivery exempt because of a fault"},
+			{OneOwner, "deliveries-checked", "deliveries checked", "delivery checked"},
+			{OneOwner, "partitions-moved", "moves of a partition to another consumer", "move of a partition to another consumer"},
+			{OneOwner, "deliveries-exempt", "deliveries exempt because of a fault", "delivery exempt because of a fault"},
 		},
 	}
 }

@@ -25,7 +25,7 @@ func declareOrderByKey() declaration {
 			{OrderByKey, string(model.WrongPartition), "271f2458", nil, "message stored in a partition that its publish does not select"},
 		},
 		counters: []Counter{
-			{OrderByKey, "pairs-checked", "", "pairs of messages with one key checked", "pair of messages with one key checked"},
+			{OrderByKey, "pairs-checked", "pairs of messages with one key checked", "pair of messages with one key checked"},
 		},
 	}
 }

@@ -30,7 +30,7 @@ func declarePollMonotonic() declaration {
 			{PollMonotonic, causeReadSkipped, "f3762b80", nil, "a consumer skipped a message in a partition"},
 		},
 		counters: []Counter{
-			{PollMonotonic, "messages-read", "messages read in turn", "messages read from a partition", "message read from a partition"},
+			{PollMonotonic, "messages-read", "messages read from a partition", "message read from a partition"},
 		},
 	}
 }

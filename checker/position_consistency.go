@@ -25,8 +25,8 @@ func declarePositionConsistency() declaration {
 			{PositionConsistency, causePositionConflict, "3bd0fa24", nil, "two different messages at the same position"},
 		},
 		counters: []Counter{
-			{PositionConsistency, "positions-known", "positions known", "positions recorded", "position recorded"},
-			{PositionConsistency, "positions-compared", "positions seen once again", "repeated reads compared", "repeated read compared"},
+			{PositionConsistency, "positions-known", "positions recorded", "position recorded"},
+			{PositionConsistency, "positions-compared", "repeated reads compared", "repeated read compared"},
 		},
 	}
 }

@@ -27,8 +27,8 @@ func declareProducerProgress() declaration {
 			{ProducerProgress, causeNoAckWhileAvailable, "93484049", nil, "no ack within the recovery bound although the target should have been available"},
 		},
 		counters: []Counter{
-			{ProducerProgress, "quiet-windows", "quiet windows after a fault", "quiet windows after a fault", "quiet window after a fault"},
-			{ProducerProgress, "windows-with-sends", "windows with sends, over all producers", "producer recoveries checked", "producer recovery checked"},
+			{ProducerProgress, "quiet-windows", "quiet windows after a fault", "quiet window after a fault"},
+			{ProducerProgress, "windows-with-sends", "producer recoveries checked", "producer recovery checked"},
 		},
 	}
 }

@@ -20,8 +20,8 @@ func declarePunctual() declaration {
 			{Punctual, causeDelayedMessageLate, "64e2845c", nil, "delayed message delivered long after it was due"},
 		},
 		counters: []Counter{
-			{Punctual, "delayed-in-time", "messages held back that came in time", "delayed messages delivered on time", "delayed message delivered on time"},
-			{Punctual, "late-exempt", "late ones exempt for a fault or a backlog", "late because of a fault or backlog", "late because of a fault or backlog"},
+			{Punctual, "delayed-in-time", "delayed messages delivered on time", "delayed message delivered on time"},
+			{Punctual, "late-exempt", "late because of a fault or backlog", "late because of a fault or backlog"},
 		},
 	}
 }

@@ -30,9 +30,9 @@ func declareRefusals() declaration {
 			{Refusals, causeSendUnanswered, "45abe5b3", nil, "send not answered, without a fault to explain it"},
 		},
 		counters: []Counter{
-			{Refusals, "sends-refused", "sends refused", "sends refused", "send refused"},
-			{Refusals, "sends-unanswered", "sends without an answer", "sends unanswered", "send unanswered"},
-			{Refusals, "consumer-disconnects", "connections of consumers that ended", "consumer disconnects", "consumer disconnect"},
+			{Refusals, "sends-refused", "sends refused", "send refused"},
+			{Refusals, "sends-unanswered", "sends unanswered", "send unanswered"},
+			{Refusals, "consumer-disconnects", "consumer disconnects", "consumer disconnect"},
 		},
 	}
 }

@@ -18,8 +18,8 @@ func declareReplayCompleteness() declaration {
 			{ReplayCompleteness, causeNotReplayed, "e0b2441b", nil, "message within the retention period missing from a replay"},
 		},
 		counters: []Counter{
-			{ReplayCompleteness, "messages-replayed", "", "messages replayed", "message replayed"},
-			{ReplayCompleteness, "messages-trimmed", "", "older than the retention period", "older than the retention period"},
+			{ReplayCompleteness, "messages-replayed", "messages replayed", "message replayed"},
+			{ReplayCompleteness, "messages-trimmed", "older than the retention period", "older than the retention period"},
 		},
 	}
 }

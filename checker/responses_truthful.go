@@ -24,7 +24,7 @@ func declareResponsesTruthful() declaration {
 			{ResponsesTruthful, string(model.WrongCount), "a91d94bc", nil, "counter disagrees with the messages"},
 		},
 		counters: []Counter{
-			{ResponsesTruthful, "responses-checked", "", "responses checked", "response checked"},
+			{ResponsesTruthful, "responses-checked", "responses checked", "response checked"},
 		},
 	}
 }

@@ -28,9 +28,9 @@ func declareRetrySpacing() declaration {
 			{RetrySpacing, string(model.WrongRedrive), "c40edd44", nil, "a redrive moved the wrong messages, left some behind or exceeded its rate"},
 		},
 		counters: []Counter{
-			{RetrySpacing, "retries-checked", "", "retries checked", "retry checked"},
-			{RetrySpacing, "dead-letters", "", "dead letters checked", "dead letter checked"},
-			{RetrySpacing, "retries-exempt", "", "retries exempt because of a fault", "retry exempt because of a fault"},
+			{RetrySpacing, "retries-checked", "retries checked", "retry checked"},
+			{RetrySpacing, "dead-letters", "dead letters checked", "dead letter checked"},
+			{RetrySpacing, "retries-exempt", "retries exempt because of a fault", "retry exempt because of a fault"},
 		},
 	}
 }

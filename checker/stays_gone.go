@@ -22,8 +22,8 @@ func declareStaysGone() declaration {
 			{StaysGone, string(model.ExpiredDelivered), "7b3abff4", nil, "message delivered or listed after it had to expire"},
 		},
 		counters: []Counter{
-			{StaysGone, "messages-removed", "", "messages cancelled or deleted", "message cancelled or deleted"},
-			{StaysGone, "deliveries-exempt", "", "deliveries exempt because of a fault", "delivery exempt because of a fault"},
+			{StaysGone, "messages-removed", "messages cancelled or deleted", "message cancelled or deleted"},
+			{StaysGone, "deliveries-exempt", "deliveries exempt because of a fault", "delivery exempt because of a fault"},
 		},
 	}
 }

@@ -34,8 +34,8 @@ func declareTransactionIsolation() declaration {
 			{TransactionIsolation, causeCircularFlow, "e40fe7a1", nil, "transactions read each other's messages (G1c)"},
 		},
 		counters: []Counter{
-			{TransactionIsolation, "writes-checked", "", "transactional writes checked", "transactional write checked"},
-			{TransactionIsolation, "reads-in-transactions", "", "reads inside transactions", "read inside a transaction"},
+			{TransactionIsolation, "writes-checked", "transactional writes checked", "transactional write checked"},
+			{TransactionIsolation, "reads-in-transactions", "reads inside transactions", "read inside a transaction"},
 		},
 	}
 }

@@ -72,11 +72,6 @@ func newViolation(e *history.Event, code, text string, args ...any) Violation {
 	return Violation(finding.New(e, code, text, args...))
 }
 
-// Exposure holds a property's coverage counters under their legacy keys, such as "messages
-// consumed". It includes counters that are zero. The keys are frozen; new code should use
-// Property.Counts.
-type Exposure map[string]int64
-
 // Property is the result of checking one property.
 type Property struct {
 	Slug        string           `json:"slug"`                  // name of the property
@@ -84,8 +79,7 @@ type Property struct {
 	Required    bool             `json:"required"`              // whether the scenario requires evidence for the property
 	Status      Status           `json:"status"`                // one of pass, fail, inconclusive and not-applicable
 	Reason      string           `json:"reason,omitempty"`      // why the status is inconclusive or not applicable
-	Exposure    Exposure         `json:"exposure"`              // the coverage counters under the English keys of earlier releases
-	Counters    map[string]int64 `json:"counters,omitempty"`    // coverage counters by code; older files lack them, see Counts
+	Counters    map[string]int64 `json:"counters,omitempty"`    // coverage counters by code
 	Obligations *Obligations     `json:"obligations,omitempty"` // nil in older files, and if the property does not apply
 	Bounds      Bounds           `json:"bounds,omitempty"`      // the limits that were in force
 	Total       int64            `json:"violations_total"`      // number of violations
@@ -148,7 +142,6 @@ func newProperty(entry declaration, cfg *Config, j rawResult) Property {
 		Total:       j.findings.total,
 	}
 	p.Violations, p.Unlisted = j.findings.sample()
-	p.Exposure = legacyExposure(p.countsIn(entry.counters))
 	if len(cfg.Required) == 0 {
 		p.Required = slices.Contains(Core(), entry.Slug)
 	}

@@ -20,7 +20,7 @@ func declareWrongDestination() declaration {
 			{WrongDestination, causeWrongPartition, "8f246727", nil, "message consumed from a different partition than it was sent to"},
 		},
 		counters: []Counter{
-			{WrongDestination, "partitions-compared", "messages whose partition was compared with their ack's", "messages checked against the acked partition", "message checked against the acked partition"},
+			{WrongDestination, "partitions-compared", "messages checked against the acked partition", "message checked against the acked partition"},
 		},
 	}
 }

@@ -71,23 +71,6 @@ func (e Entry) WhyMissed() Reason {
 	case e.Reason != "":
 		return e.Reason
 	}
-	// Older releases wrote no reason code to faults.ndjson, only one of these notes.
-	switch e.Note {
-	case "its trigger did not come":
-		return ReasonTriggerNotReached
-	case "too many brokers were away":
-		return ReasonTooManyAway
-	case "there was nobody that its selector stands for":
-		return ReasonNoSelectorMatch
-	case "its target was still under another fault":
-		return ReasonTargetBusy
-	case "its target was not there to be hit":
-		return ReasonTargetAbsent
-	case "no room before the end of chaos":
-		return ReasonNoTimeLeft
-	case "not due yet":
-		return ReasonNotDue
-	}
 	switch {
 	case e.Asked != Never:
 		return ReasonNoEffect

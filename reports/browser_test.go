@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/internal/document"
 	"pestle/internal/format"
 	"pestle/reports/page"
 	"pestle/reports/page/pagetest"
@@ -25,7 +26,7 @@ func TestNumbersInABrowser(t *testing.T) {
 			if err := WriteHTML(dir, s.run, s.plan, s.verdict, s.extract()); err != nil {
 				t.Fatal(err)
 			}
-			file, err := ReadVerdict(dir)
+			file, err := document.Read[VerdictFile](filepath.Join(dir, VerdictName), VerdictSchema)
 			if err != nil {
 				t.Fatal(err)
 			}

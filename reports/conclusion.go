@@ -51,7 +51,7 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 			next = run.Command
 		case run.Application != nil && run.Application.Standard && dir != "": // its causes have their own advice
 			next = "pestle check " + format.QuotedPath(dir) + " --verbose"
-		case len(run.skipped()) > 0:
+		case len(run.Skipped) > 0:
 			next = run.doctorCommand()
 			if slowStart != "" {
 				text += labelled("hint", slowStart)

@@ -12,27 +12,13 @@ import (
 // This file collects what a run did not test. Everything is a gap, from which verdict.json's older
 // fields are derived.
 
-// SetSkipped records the parts of its plan that the run could not carry out, and derives LeftOut.
-func (r *Run) SetSkipped(gaps []subject.Gap) {
-	r.Skipped = gaps
-	r.LeftOut = gap.Reasons(gaps)
-}
-
-// skipped returns Skipped. Callers and stored runs of earlier releases have only LeftOut.
-func (r Run) skipped() []subject.Gap {
-	if r.Skipped == nil {
-		return gap.Skips(r.LeftOut)
-	}
-	return r.Skipped
-}
-
 // Gaps returns what the run left out although its plan has it, and what an application's faults
 // did not reach.
-func (r Run) Gaps() []subject.Gap { return slices.Concat(r.skipped(), r.Application.gaps()) }
+func (r Run) Gaps() []subject.Gap { return slices.Concat(r.Skipped, r.Application.gaps()) }
 
 // notTested returns all gaps of the run, apart from the hazards.
 func (r Run) notTested(v checker.Verdict) []subject.Gap {
-	all := slices.Concat(r.skipped(), v.Gaps)
+	all := slices.Concat(r.Skipped, v.Gaps)
 	if r.Subject != nil {
 		for _, g := range r.Subject.Gaps {
 			all = gap.Add(all, g)

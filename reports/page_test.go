@@ -90,7 +90,7 @@ func hostile() *synthetic {
 	s.plan.Workload.Topic, s.plan.Workload.Consumers[0].Channel = bad, bad
 	s.verdict.Reason = bad
 	s.verdict.Properties = []checker.Property{{
-		Slug: bad, Class: checker.Class(bad), Status: checker.Status(bad), Reason: bad, Total: 1, Exposure: checker.Exposure{bad: 1},
+		Slug: bad, Class: checker.Class(bad), Status: checker.Status(bad), Reason: bad, Total: 1, Counters: map[string]int64{bad: 1},
 		Violations: []checker.Violation{{ID: bad, Channel: bad, Pos: bad, T: s.events[3].T, Cause: bad, Detail: bad}},
 	}}
 	s.verdict.Claims = []checker.Claim{{Name: bad}}

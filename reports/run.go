@@ -72,10 +72,8 @@ type Run struct {
 	Partial      bool   // the run was interrupted, so it cannot pass
 
 	// Skipped lists the parts of the plan that the run could not carry out. A run with any cannot
-	// pass. Set it with SetSkipped.
+	// pass.
 	Skipped []subject.Gap
-	// LeftOut lists the reasons for Skipped, one clause each.
-	LeftOut []string
 
 	// Omissions lists the known triggers of failures that the plan leaves out. They do not
 	// affect the outcome.
@@ -116,7 +114,7 @@ func (r Run) Outcome(v checker.Verdict) Outcome {
 		return Failed
 	case r.HarnessError != "":
 		return HarnessError
-	case v.Status == checker.Pass && !r.Partial && !slices.ContainsFunc(r.skipped(), isInconclusive):
+	case v.Status == checker.Pass && !r.Partial && !slices.ContainsFunc(r.Skipped, isInconclusive):
 		return Passed
 	}
 	return Inconclusive
@@ -144,7 +142,7 @@ func (r Run) Reason(v checker.Verdict) string {
 
 // inconclusiveReasons lists why a run without violations did not pass.
 func (r Run) inconclusiveReasons(v checker.Verdict) []string {
-	why := gap.Reasons(r.skipped())
+	why := gap.Reasons(r.Skipped)
 	if r.Partial {
 		why = append([]string{"the run was interrupted"}, why...)
 	}
@@ -166,7 +164,7 @@ func (r Run) caveat(v checker.Verdict) string {
 	if r.Outcome(v) != Failed {
 		return ""
 	}
-	clauses := slices.DeleteFunc(gap.Reasons(r.skipped()), func(clause string) bool {
+	clauses := slices.DeleteFunc(gap.Reasons(r.Skipped), func(clause string) bool {
 		return strings.Contains(v.Reason, clause) // the reason of a stored verdict is its whole caveat
 	})
 	if v.Reason != "" {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/internal/gap"
 )
 
 func TestOutcome(t *testing.T) {
@@ -30,9 +31,9 @@ func TestOutcome(t *testing.T) {
 		{"interrupted with nothing broken", Run{Partial: true}, checker.Verdict{Status: checker.Pass}, Inconclusive, 3, "the run was interrupted"},
 		{"interrupted without exposure", Run{Partial: true}, checker.Verdict{Status: checker.Inconclusive, Reason: "no drain"}, Inconclusive, 3, "the run was interrupted; no drain"},
 		{"interrupted after a violation", Run{Partial: true}, checker.Verdict{Status: checker.Fail, Properties: required[:1]}, Failed, 1, "violated: no-data-loss, 3 times"},
-		{"with faults left out and nothing broken", Run{LeftOut: []string{"no clog was carried out: no tbf"}}, checker.Verdict{Status: checker.Pass}, Inconclusive, 3, "no clog was carried out: no tbf"},
-		{"with faults left out, interrupted and without exposure", Run{Partial: true, LeftOut: []string{"a", "b"}}, checker.Verdict{Status: checker.Inconclusive, Reason: "c"}, Inconclusive, 3, "the run was interrupted; a; b; c"},
-		{"with faults left out and a violation", Run{LeftOut: []string{"a"}}, checker.Verdict{Status: checker.Fail, Properties: required[:1]}, Failed, 1, "violated: no-data-loss, 3 times"},
+		{"with faults left out and nothing broken", Run{Skipped: gap.Skips([]string{"no clog was carried out: no tbf"})}, checker.Verdict{Status: checker.Pass}, Inconclusive, 3, "no clog was carried out: no tbf"},
+		{"with faults left out, interrupted and without exposure", Run{Partial: true, Skipped: gap.Skips([]string{"a", "b"})}, checker.Verdict{Status: checker.Inconclusive, Reason: "c"}, Inconclusive, 3, "the run was interrupted; a; b; c"},
+		{"with faults left out and a violation", Run{Skipped: gap.Skips([]string{"a"})}, checker.Verdict{Status: checker.Fail, Properties: required[:1]}, Failed, 1, "violated: no-data-loss, 3 times"},
 		{"a violation outranks a broken harness", Run{HarnessError: "port 4150 is busy"}, checker.Verdict{Status: checker.Fail, Properties: required}, Failed, 1, "violated: no-data-loss, 3 times; producer-progress, 1 time; after that, Pestle itself failed: port 4150 is busy"},
 		{"a broken harness outranks a pass", Run{HarnessError: "disk full"}, checker.Verdict{Status: checker.Pass}, HarnessError, 2, "disk full"},
 	} {

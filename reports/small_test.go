@@ -37,10 +37,10 @@ func small() *synthetic {
 			Status: checker.Fail,
 			Properties: []checker.Property{
 				{Slug: "no-data-loss", Class: checker.Safety, Required: true, Status: checker.Fail, Total: 1,
-					Exposure: checker.Exposure{"messages acked": 2, "open during kill": 1},
+					Counters: map[string]int64{"messages-acked": 2, "acked-during-kill": 1},
 					Violations: []checker.Violation{{ID: "producer-1-2", Channel: "a", T: boot + 2_900*millisecond, Cause: "acked and lost",
 						Detail: "producer-1-2 was acked and never delivered on channel a"}}},
-				{Slug: "consumer-progress", Class: checker.Liveness, Status: checker.Inconclusive, Reason: "no quiet window", Exposure: checker.Exposure{"quiet windows": 0}},
+				{Slug: "consumer-progress", Class: checker.Liveness, Status: checker.Inconclusive, Reason: "no quiet window", Counters: map[string]int64{"quiet windows": 0}},
 				{Slug: "message-ordering", Class: checker.Safety, Status: checker.NotApplicable, Reason: "the target promises no order"},
 			},
 			Claims: []checker.Claim{{Name: "duplicate-consumed", Required: true}, {Name: "unknown-later-seen"}, {Name: "gave-up-after-last-retry", Required: true, Count: 1, Reached: true}},

@@ -6,6 +6,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/gap"
 	"pestle/internal/testsize"
 	"pestle/scenarios"
 )
@@ -99,7 +100,7 @@ func TestARunThatDoesNotPassEndsWithCauseAndNextCommand(t *testing.T) {
 		{Run{World: "docker", Command: "pestle run a", Remedies: remedies, Diagnosis: &Diagnosis{Remedies: remedies}}, lost, "no-data-loss", "pestle shrink runs/a"},
 		{Run{}, weak, weak.Reason, "pestle check runs/a --verbose"},
 		{Run{Partial: true, Command: "pestle run a"}, weak, "the run was interrupted", "pestle run a"},
-		{Run{LeftOut: []string{"needs root"}}, weak, "needs root", "pestle doctor"},
+		{Run{Skipped: gap.Skips([]string{"needs root"})}, weak, "needs root", "pestle doctor"},
 		{Run{HarnessError: "port in use"}, weak, "port in use", "pestle doctor"},
 	} {
 		text := summaryText(t, c.run, c.verdict, SummaryOptions{})

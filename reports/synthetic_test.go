@@ -201,13 +201,13 @@ func passing() checker.Verdict {
 	return checker.Verdict{
 		Status: checker.Pass,
 		Properties: []checker.Property{
-			{Slug: "no-data-corruption", Class: checker.Safety, Required: true, Status: checker.Pass, Exposure: checker.Exposure{"messages consumed": 4_284, "sizes seen": 998}},
-			{Slug: "no-phantom-messages", Class: checker.Safety, Required: true, Status: checker.Pass, Exposure: checker.Exposure{"messages consumed": 4_284}},
-			{Slug: "message-ordering", Class: checker.Safety, Required: true, Status: checker.Pass, Exposure: checker.Exposure{"pairs compared": 2_139, "pairs separated by a fault": 17}},
-			{Slug: "no-data-loss", Class: checker.Safety, Required: true, Status: checker.Pass, Exposure: checker.Exposure{"messages acked": 2_142, "channels drained": 2, "open during kill": 14, "open during pause": 9, "open during stop": 3}},
-			{Slug: "producer-progress", Class: checker.Liveness, Required: true, Status: checker.Pass, Exposure: checker.Exposure{"quiet windows": 2, "producers": 3}},
-			{Slug: "consumer-progress", Class: checker.Liveness, Required: true, Status: checker.Pass, Exposure: checker.Exposure{"quiet windows": 2, "channels": 2}},
-			{Slug: "delivery-guarantee", Class: checker.Safety, Required: true, Status: checker.Pass, Exposure: checker.Exposure{"messages consumed": 4_284, "duplicates explained": 6, "retries": 81}},
+			{Slug: "no-data-corruption", Class: checker.Safety, Required: true, Status: checker.Pass, Counters: map[string]int64{"messages-consumed": 4_284, "sizes seen": 998}},
+			{Slug: "no-phantom-messages", Class: checker.Safety, Required: true, Status: checker.Pass, Counters: map[string]int64{"messages-consumed": 4_284}},
+			{Slug: "message-ordering", Class: checker.Safety, Required: true, Status: checker.Pass, Counters: map[string]int64{"pairs compared": 2_139, "pairs separated by a fault": 17}},
+			{Slug: "no-data-loss", Class: checker.Safety, Required: true, Status: checker.Pass, Counters: map[string]int64{"messages-acked": 2_142, "channels-drained": 2, "acked-during-kill": 14, "acked-during-pause": 9, "acked-during-stop": 3}},
+			{Slug: "producer-progress", Class: checker.Liveness, Required: true, Status: checker.Pass, Counters: map[string]int64{"quiet windows": 2, "producers": 3}},
+			{Slug: "consumer-progress", Class: checker.Liveness, Required: true, Status: checker.Pass, Counters: map[string]int64{"quiet windows": 2, "channels": 2}},
+			{Slug: "delivery-guarantee", Class: checker.Safety, Required: true, Status: checker.Pass, Counters: map[string]int64{"messages-consumed": 4_284, "duplicates-explained": 6, "retries": 81}},
 		},
 		Claims: []checker.Claim{
 			{Name: "retried-failed-send", Required: true, Count: 81, Reached: true},
@@ -272,10 +272,10 @@ func doubtful() *synthetic {
 	s.verdict.Status, s.verdict.Reason = checker.Inconclusive, "message-ordering and the claim duplicate-consumed had too little exposure"
 	order := &s.verdict.Properties[2]
 	order.Status, order.Reason = checker.Inconclusive, "no pair of messages was separated by a fault"
-	order.Exposure["pairs separated by a fault"] = 0
+	order.Counters["pairs separated by a fault"] = 0
 	s.verdict.Claims[2].Count, s.verdict.Claims[2].Reached = 0, false
 	s.verdict.Properties[6].Status, s.verdict.Properties[6].Required = checker.NotApplicable, false
 	s.verdict.Properties[6].Reason = "the target promises no delivery mode"
-	s.verdict.Properties[6].Exposure = nil
+	s.verdict.Properties[6].Counters = nil
 	return s
 }

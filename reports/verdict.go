@@ -2,14 +2,11 @@ package reports
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 
 	"pestle/checker"
 	"pestle/internal/document"
-	"pestle/internal/format"
 	"pestle/internal/gap"
 	"pestle/internal/rundir"
 	"pestle/reports/page"
@@ -104,7 +101,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Partial:      run.Partial,
 		Hazards:      verdict.Hazards,
 		NotTested:    run.notTested(verdict),
-		LeftOut:      gap.Reasons(run.skipped()),
+		LeftOut:      gap.Reasons(run.Skipped),
 		Omissions:    run.Omissions,
 		Subject:      run.Subject,
 		KnownBugs:    run.KnownBugs,
@@ -142,9 +139,6 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 	}
 	// Encode empty lists and objects instead of null, so that readers can index them.
 	for i, p := range verdict.Properties {
-		if p.Exposure == nil {
-			p.Exposure = checker.Exposure{}
-		}
 		if p.Violations == nil {
 			p.Violations = []checker.Violation{}
 		}
@@ -178,17 +172,4 @@ func WriteVerdict(dir string, f VerdictFile) error {
 		return fmt.Errorf("write the verdict of run %s: %w", f.Run, err)
 	}
 	return page.Replace(filepath.Join(dir, VerdictName), data)
-}
-
-// ReadVerdict reads verdict.json of a run directory.
-func ReadVerdict(dir string) (VerdictFile, error) {
-	path := filepath.Join(dir, VerdictName)
-	verdict, err := document.Read[VerdictFile](path, VerdictSchema)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return VerdictFile{}, fmt.Errorf("read the verdict: %w; is %s the directory of a finished run?", err, dir)
-	case err != nil:
-		return VerdictFile{}, fmt.Errorf("read the verdict %s: %w; to check the run again, use: pestle check %s", path, err, format.QuotedPath(dir))
-	}
-	return verdict, nil
 }

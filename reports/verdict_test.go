@@ -2,9 +2,7 @@ package reports
 
 import (
 	"bytes"
-	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -23,7 +21,7 @@ func TestVerdictRoundTrip(t *testing.T) {
 			if err := WriteVerdict(dir, want); err != nil {
 				t.Fatal(err)
 			}
-			got, err := ReadVerdict(dir)
+			got, err := document.Read[VerdictFile](filepath.Join(dir, VerdictName), VerdictSchema)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -68,35 +66,6 @@ func TestTotals(t *testing.T) {
 	want = Totals{Attempts: 3, Acks: 1, Unknowns: 1, Messages: 1, Acked: 1, Consumes: 2, Requeues: 1}
 	if diff := cmp.Diff(want, Count(s.plan, retried).Totals); diff != "" {
 		t.Errorf("a message sent twice is one message (-want +got):\n%s", diff)
-	}
-}
-
-func TestReadVerdictRefuses(t *testing.T) {
-	for _, row := range []struct{ name, text, want string }{
-		{"a torn file", `{"schema":1,"status":`, "unexpected end of JSON input"},
-		{"another schema", `{"schema":2,"colour":"red"}`, "the file has schema version 2, but this release of Pestle reads version 1"},
-		{"an unknown key", `{"schema":1,"colour":"red"}`, `unknown field "colour"`},
-		{"no object", `[]`, "cannot unmarshal array"},
-	} {
-		t.Run(row.name, func(t *testing.T) {
-			dir := t.TempDir()
-			path := filepath.Join(dir, VerdictName)
-			if err := os.WriteFile(path, []byte(row.text), 0o644); err != nil {
-				t.Fatal(err)
-			}
-			_, err := ReadVerdict(dir)
-			if err == nil {
-				t.Fatal("it was read")
-			}
-			for _, want := range []string{path, row.want, "pestle check " + dir} {
-				if !strings.Contains(err.Error(), want) {
-					t.Errorf("the error does not say %q: %v", want, err)
-				}
-			}
-		})
-	}
-	if _, err := ReadVerdict(t.TempDir()); err == nil || !strings.Contains(err.Error(), "finished run?") {
-		t.Errorf("a directory without a verdict: %v", err)
 	}
 }
 

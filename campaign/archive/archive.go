@@ -11,7 +11,7 @@ import (
 
 	_ "modernc.org/sqlite" // pure-Go SQLite driver
 
-	"pestle/campaign/fleet"
+	"pestle/campaign/stored"
 	"pestle/reports"
 )
 
@@ -180,7 +180,7 @@ func (a *Archive) importDir(dir string) (bool, error) {
 	for _, kind := range []struct {
 		file string
 		read func(dir string) (importedDir, error)
-	}{{fleet.ResultsName, readCampaign}, {reports.VerdictName, readRun}} {
+	}{{stored.ResultsName, readCampaign}, {reports.VerdictName, readRun}} {
 		info, err := os.Stat(filepath.Join(dir, kind.file))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue

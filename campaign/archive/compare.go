@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"pestle/campaign/fleet"
 	"pestle/campaign/rate"
+	"pestle/campaign/stored"
 	"pestle/reports"
 )
 
@@ -37,7 +37,7 @@ type Different struct {
 // the campaign most recently imported under that name.
 func (a *Archive) campaignIn(dir string) (id int64, err error) {
 	stamp := ""
-	for _, name := range []string{reports.VerdictName, fleet.ResultsName} {
+	for _, name := range []string{reports.VerdictName, stored.ResultsName} {
 		if info, err := os.Stat(filepath.Join(dir, name)); err == nil {
 			stamp = stampOf(info)
 		}

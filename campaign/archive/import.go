@@ -11,11 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"pestle/campaign"
-	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/checker"
-	"pestle/reports"
 )
 
 // errNotYet means that a campaign has no finished run yet.
@@ -49,11 +47,11 @@ func uniqueKey(x ...any) string {
 }
 
 func readCampaign(dir string) (importedDir, error) {
-	id, records, err := fleet.Records(dir)
+	id, records, err := stored.Records(dir)
 	if err != nil {
 		return importedDir{}, err
 	}
-	_, attempts, err := fleet.AllRecords(dir)
+	_, attempts, err := stored.AllRecords(dir)
 	if err != nil {
 		return importedDir{}, err
 	}
@@ -67,7 +65,7 @@ func readCampaign(dir string) (importedDir, error) {
 		pestle: id.Pestle, build: id.Binary, settings: asFlags(id.Settings), world: map[string]string{}, records: records, tested: map[string]tested{},
 	}
 	shard := id.Shard
-	if c, err := result.Read(dir); err == nil { // earlier releases recorded the shard only here
+	if c, err := result.Read(dir); err == nil { // a resumed campaign may have another shard
 		shard = c.Shard
 	}
 	if t.whole = t.key; shard != nil {
@@ -83,7 +81,7 @@ func readCampaign(dir string) (importedDir, error) {
 // identityText formats a campaign's identity as the text that is hashed into its unique
 // database key. The format must not change, or campaigns in existing archives would be
 // counted twice.
-func identityText(id *fleet.Identity) string {
+func identityText(id *stored.Identity) string {
 	var scenarios []string
 	for _, s := range id.Scenarios {
 		scenarios = append(scenarios, fmt.Sprintf("{%s %s %s}", s.Name, s.World, s.Text))
@@ -101,7 +99,7 @@ func asFlags(settings []string) string {
 
 // readRun reads a standalone run that is not part of a campaign.
 func readRun(dir string) (importedDir, error) {
-	v, err := reports.ReadVerdict(dir)
+	v, err := stored.ReadVerdict(dir)
 	if err != nil {
 		return importedDir{}, err
 	}
@@ -128,8 +126,7 @@ func readRun(dir string) (importedDir, error) {
 		t.records[0].SetFaults(v.FaultSummary)
 	}
 	t.tested = map[string]tested{v.Scenario: newTested(v.Scenario, "", v.Subject, t.records)}
-	lineage := campaign.LineageOf(dir, v)
-	if t.settings = asFlags(lineage.Settings); lineage.Settings == nil {
+	if t.settings = asFlags(v.Settings); v.Settings == nil {
 		t.settings = unknownSettings
 	}
 	// The plan hash is used to recognize repeated runs, so it must include the scheduler
@@ -137,7 +134,7 @@ func readRun(dir string) (importedDir, error) {
 	if v.Noise != 0 {
 		t.records[0].PlanHash += fmt.Sprint("/", v.Noise)
 	}
-	if lineage.Shrunk {
+	if v.Shrunk {
 		t.records[0].PlanHash += shrunkSuffix
 	}
 	return t, nil

@@ -12,7 +12,7 @@ import (
 )
 
 // stored describes a campaign directory with 40 seeds, one run per second.
-type stored struct {
+type fixture struct {
 	dir      string
 	from, at int64
 	fails    bool   // its first seed fails
@@ -20,7 +20,7 @@ type stored struct {
 	earlier  bool   // an earlier release ran it, so only campaign.json names the shard
 }
 
-func (s stored) write(t *testing.T, folder string) {
+func (s fixture) write(t *testing.T, folder string) {
 	t.Helper()
 	dir, header := filepath.Join(folder, s.dir), ""
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -51,10 +51,10 @@ func (s stored) write(t *testing.T, folder string) {
 }
 
 // shards returns four shards that ran one after another, of which one fails.
-func shards(failing uint64, at, gap int64, earlier bool) (list []stored) {
+func shards(failing uint64, at, gap int64, earlier bool) (list []fixture) {
 	for i := range int64(4) {
 		index := uint64(i + 1)
-		list = append(list, stored{fmt.Sprint("shard-", at, "-", index), 1 + 40*i, at + gap*i, index == failing, index, earlier})
+		list = append(list, fixture{fmt.Sprint("shard-", at, "-", index), 1 + 40*i, at + gap*i, index == failing, index, earlier})
 	}
 	return list
 }
@@ -76,15 +76,15 @@ func stateIn(t *testing.T, folder string) string {
 func TestOnlyLaterCampaignsResolveAFinding(t *testing.T) {
 	const day = 86400
 	for name, c := range map[string]struct {
-		campaigns []stored
+		campaigns []fixture
 		want      string
 	}{
 		"the first shard fails":        {shards(1, 100, day, false), "new 1/160 +0"},
 		"the last shard fails":         {shards(4, 100, day, false), "new 1/160 +0"},
 		"shards of an earlier release": {shards(1, 100, day, true), "new 1/160 +0"},
 		"the same shards again":        {append(shards(1, 100, 100, false), shards(0, day, 100, false)...), "rare 1/160 +160"},
-		"a campaign at the same time":  {[]stored{{dir: "a", from: 1, at: 100, fails: true}, {dir: "b", from: 41, at: 110}}, "new 1/80 +0"},
-		"a later campaign":             {[]stored{{dir: "a", from: 1, at: 100, fails: true}, {dir: "b", from: 41, at: 200}}, "rare 1/40 +40"},
+		"a campaign at the same time":  {[]fixture{{dir: "a", from: 1, at: 100, fails: true}, {dir: "b", from: 41, at: 110}}, "new 1/80 +0"},
+		"a later campaign":             {[]fixture{{dir: "a", from: 1, at: 100, fails: true}, {dir: "b", from: 41, at: 200}}, "rare 1/40 +40"},
 	} {
 		folder := t.TempDir()
 		for _, s := range c.campaigns {

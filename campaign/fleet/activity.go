@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"pestle/campaign/stored"
 )
 
 // This file follows the runs of real processes that are in progress, for the campaign's progress line
@@ -16,28 +18,28 @@ import (
 // activity holds the latest news of each run in progress. The zero value is ready to use.
 type activity struct {
 	mu   sync.Mutex
-	runs map[run]activeRun
+	runs map[stored.Run]activeRun
 }
 
 // activeRun is a run in progress.
 type activeRun struct {
-	run
+	stored.Run
 	began time.Time
 	doing string        // see pulse.Doing
 	left  time.Duration // see pulse.Left
 	found string        // see pulse.Found
 }
 
-func (a *activity) begin(r run, now time.Time) {
+func (a *activity) begin(r stored.Run, now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.runs == nil {
-		a.runs = map[run]activeRun{}
+		a.runs = map[stored.Run]activeRun{}
 	}
-	a.runs[r] = activeRun{run: r, began: now, doing: settingUp}
+	a.runs[r] = activeRun{Run: r, began: now, doing: settingUp}
 }
 
-func (a *activity) observe(r run, p pulse) {
+func (a *activity) observe(r stored.Run, p pulse) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if known, active := a.runs[r]; active {
@@ -46,7 +48,7 @@ func (a *activity) observe(r run, p pulse) {
 	}
 }
 
-func (a *activity) end(r run) {
+func (a *activity) end(r stored.Run) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.runs, r)
@@ -57,7 +59,7 @@ func (a *activity) list() []activeRun {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.SortedFunc(maps.Values(a.runs), func(x, y activeRun) int {
-		return cmp.Or(cmp.Compare(x.seed, y.seed), cmp.Compare(x.scenario, y.scenario))
+		return cmp.Or(cmp.Compare(x.Seed, y.Seed), cmp.Compare(x.Scenario, y.Scenario))
 	})
 }
 
@@ -65,9 +67,9 @@ func (a *activity) list() []activeRun {
 func describeRuns(runs []activeRun, named bool, now time.Time) string {
 	var lines []string
 	for _, r := range runs {
-		name := fmt.Sprint("seed ", r.seed)
+		name := fmt.Sprint("seed ", r.Seed)
 		if named {
-			name = r.scenario + ", " + name
+			name = r.Scenario + ", " + name
 		}
 		line := fmt.Sprintf("%s, %.0f s: %s", name, now.Sub(r.began).Seconds(), r.doing)
 		if property, _, _ := strings.Cut(r.found, ":"); property != "" {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"pestle/campaign/stored"
 	"pestle/history"
 	"pestle/run/driver"
 )
@@ -13,12 +14,12 @@ func TestACampaignSaysWhatEachRunIsDoing(t *testing.T) {
 	var a activity
 	start := time.Unix(0, 0)
 	for seed := range uint64(3) {
-		a.begin(run{"orders", 3 - seed}, start)
+		a.begin(stored.Run{Scenario: "orders", Seed: 3 - seed}, start)
 	}
 	var p driver.Progress
 	p.Phase, p.Episode, p.Waiting = history.PhaseChaos, "episode 3 of 30", "broker-1 to become ready"
-	a.observe(run{"orders", 2}, pulse{Doing: describeProgress(p)})
-	a.end(run{"orders", 1})
+	a.observe(stored.Run{Scenario: "orders", Seed: 2}, pulse{Doing: describeProgress(p)})
+	a.end(stored.Run{Scenario: "orders", Seed: 1})
 	const want = "seed 2, 40 s: chaos phase, episode 3 of 30, waiting for broker-1 to become ready\nseed 3, 40 s: setting up"
 	if got := describeRuns(a.list(), false, start.Add(40*time.Second)); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -28,10 +29,10 @@ func TestACampaignSaysWhatEachRunIsDoing(t *testing.T) {
 func TestACampaignKnowsTheFirstViolationOfARun(t *testing.T) {
 	var a activity
 	start := time.Unix(0, 0)
-	a.begin(run{"orders", 1}, start)
+	a.begin(stored.Run{Scenario: "orders", Seed: 1}, start)
 	first := &driver.Finding{Property: "comes-back", Text: "broker-1 crashed"}
 	latest := &driver.Finding{Property: "producer-progress", Text: "no send was acked", Earlier: first}
-	a.observe(run{"orders", 1}, pulse{Doing: "chaos phase", Found: firstViolation(latest)})
+	a.observe(stored.Run{Scenario: "orders", Seed: 1}, pulse{Doing: "chaos phase", Found: firstViolation(latest)})
 	p := Progress{Runs: describeRuns(a.list(), true, start.Add(9*time.Second))}
 	if got := p.Violations(); !slices.Equal(got, []string{"orders, seed 1: comes-back: broker-1 crashed"}) {
 		t.Errorf("the violations are %q", got)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 )
 
 // Expected is a shard of a campaign that another process is running, or will run.
@@ -63,7 +64,7 @@ func (e Expected) finished() bool {
 
 func recordedBytes(shards []Expected) (size int64) {
 	for _, s := range shards {
-		if info, err := os.Stat(filepath.Join(s.Dir, ResultsName)); err == nil {
+		if info, err := os.Stat(filepath.Join(s.Dir, stored.ResultsName)); err == nil {
 			size += info.Size()
 		}
 	}

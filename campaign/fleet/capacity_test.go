@@ -117,13 +117,13 @@ func TestOnlyAStarvedInconclusiveRunIsRepeated(t *testing.T) {
 		close(done)
 		file.Close()
 		for attempt := range done {
-			f.enter(*attempt.record)
+			f.Enter(*attempt.record)
 		}
-		if got := f.records[0].Outcome; got != want {
+		if got := f.Records[0].Outcome; got != want {
 			t.Errorf("after a starved run that is %v: %v, want %v", first, got, want)
 		}
-		if repeated := len(f.attempts) == 1; repeated != (first != want) {
-			t.Errorf("after a starved run that is %v, the attempts are %v", first, f.attempts)
+		if repeated := len(f.Attempts) == 1; repeated != (first != want) {
+			t.Errorf("after a starved run that is %v, the attempts are %v", first, f.Attempts)
 		}
 	}
 }

@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 
 	"pestle/campaign"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/history/stream"
 	"pestle/internal/worlds"
@@ -53,8 +51,8 @@ func checkDirectory(o campaign.Options) result.Record {
 	if err == nil {
 		return recordOfCutOff(checked)
 	}
-	stored, _ := reports.ReadVerdict(o.Dir) // it may have none
-	r := result.Record{Outcome: reports.Inconclusive, Elapsed: stored.Elapsed}
+	verdict, _ := stored.ReadVerdict(o.Dir) // it may have none
+	r := result.Record{Outcome: reports.Inconclusive, Elapsed: verdict.Elapsed}
 	if begun := !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, stream.ErrNone); begun {
 		r.Error = err.Error()
 	}
@@ -79,30 +77,14 @@ func recordOfCutOff(checked campaign.Result) result.Record {
 	return r
 }
 
-// openRuns returns the runs that have a directory in the campaign's, and no final result.
-func openRuns(dir string, id Identity, lines []result.Record) (open []run) {
-	entries, _ := os.ReadDir(filepath.Join(dir, "runs")) // a campaign may have kept no run
-	results := ledgerOf(lines)
-	for _, e := range entries {
-		for _, s := range id.Scenarios {
-			number, named := strings.CutPrefix(e.Name(), s.Name+"-")
-			seed, err := strconv.ParseUint(number, 10, 64)
-			if named && err == nil && !worlds.IsSimulated(s.World) && !results.isFinal(run{s.Name, seed}) {
-				open = append(open, run{s.Name, seed})
-			}
-		}
-	}
-	return open
-}
-
 // accountForKilled records the runs that were in progress when the campaign was killed, before
 // anything replaces their directories.
 func (f *fleet) accountForKilled(lines []result.Record) error {
-	for _, at := range openRuns(f.Dir, f.results.id, lines) {
-		j := f.newJob(f.scenarioIndex(at.scenario), at.seed)
-		stored, err := reports.ReadVerdict(filepath.Join(f.Dir, j.Keep))
+	for _, at := range stored.OpenRuns(f.Dir, f.results.id, lines) {
+		j := f.newJob(f.scenarioIndex(at.Scenario), at.Seed)
+		verdict, err := stored.ReadVerdict(filepath.Join(f.Dir, j.Keep))
 		// No two runs last for the same number of nanoseconds.
-		recorded := err == nil && slices.ContainsFunc(lines, func(r result.Record) bool { return runOf(r) == at && r.Elapsed == stored.Elapsed })
+		recorded := err == nil && slices.ContainsFunc(lines, func(r result.Record) bool { return stored.RunOf(r) == at && r.Elapsed == verdict.Elapsed })
 		r := f.checkCutOff(j, result.CutByKill)
 		if recorded && r.Outcome != reports.Failed {
 			continue
@@ -112,27 +94,4 @@ func (f *fleet) accountForKilled(lines []result.Record) error {
 		}
 	}
 	return nil
-}
-
-// UnrecordedFailures returns a record of each run in a campaign's directory that `pestle check`
-// fails although the campaign has no such result. Earlier releases dropped the runs that they cut
-// off. It writes nothing.
-func UnrecordedFailures(dir string) (failed []result.Record) {
-	id, lines, err := AllRecords(dir)
-	if err != nil {
-		return nil
-	}
-	for _, at := range openRuns(dir, *id, lines) {
-		kept := runDir(at.scenario, at.seed)
-		checked, err := campaign.Check(filepath.Join(dir, kept))
-		if err != nil || checked.Outcome != reports.Failed {
-			continue
-		}
-		r := recordOfCutOff(checked)
-		r.Scenario = at.scenario
-		r.Seed = at.seed
-		r.Dir = kept
-		failed = append(failed, r)
-	}
-	return failed
 }

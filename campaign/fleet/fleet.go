@@ -17,6 +17,7 @@ import (
 	"pestle/campaign/internal/overview"
 	"pestle/campaign/result"
 	"pestle/campaign/selftest/bugs"
+	"pestle/campaign/stored"
 	"pestle/internal/platform"
 	"pestle/internal/worlds"
 	"pestle/reports"
@@ -78,7 +79,7 @@ type Progress struct {
 var ErrScenarios = errors.New("these scenarios cannot be run")
 
 // Run runs or resumes a campaign, and writes campaign.json and report.html. The error is
-// ErrScenarios or ErrInUse if the campaign could not start. Any other error, such as a system
+// ErrScenarios or stored.ErrInUse if the campaign could not start. Any other error, such as a system
 // that is not installed, is also recorded in these files, so that the gate can report it.
 // Cancelling ctx is not an error; it marks the campaign as
 // interrupted.
@@ -125,9 +126,9 @@ type fleet struct {
 	// without the binary or the scenario files that produced them.
 	recordsOnly bool
 
-	ledger
-	reused   int64        // results of earlier commands that are kept
-	repeats  map[run]bool // runs whose earlier result this command has yet to replace
+	stored.Ledger
+	reused   int64               // results of earlier commands that are kept
+	repeats  map[stored.Run]bool // runs whose earlier result this command has yet to replace
 	began    time.Time
 	elapsed  time.Duration // time spent running seeds
 	progress Progress
@@ -138,7 +139,7 @@ type fleet struct {
 	stopError string // the harness error that stopped the campaign
 	pace      pace
 	activity  activity
-	published Status
+	published stored.Status
 	regroupAt int64 // number of failed runs at which Progress.Findings is computed again
 }
 
@@ -156,8 +157,8 @@ func newFleet(o Options) (*fleet, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.Parts != nil && id.differs(o.Parts.id) != "" {
-		id, f.asked, f.recordsOnly = o.Parts.id, askedOf(o.Parts.List[0].Campaign), true
+	if o.Parts != nil && id.Differs(o.Parts.id) != "" {
+		id, f.asked, f.recordsOnly = o.Parts.id, stored.AskedOf(o.Parts.List[0].Campaign), true
 	} else if err := f.addScenarios(); err != nil {
 		return nil, err
 	}
@@ -184,16 +185,16 @@ func newFleet(o Options) (*fleet, error) {
 			return nil, errors.Join(err, f.results.close())
 		}
 	}
-	f.reused = f.finalRuns()
+	f.reused = f.FinalRuns()
 	return f, nil
 }
 
 // identity returns the build, scenarios and overrides that identify the campaign described
 // by o.
-func (o Options) identity() (Identity, error) {
-	id := Identity{Schema: recordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...), Shard: o.Shard, Machine: Machine()}
+func (o Options) identity() (stored.Identity, error) {
+	id := stored.Identity{Schema: stored.RecordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...), Shard: o.Shard, Machine: Machine()}
 	for _, s := range o.Scenarios {
-		id.Scenarios = append(id.Scenarios, sameScenario{Name: s.Name, World: s.World, Text: s.hash(), File: s.File, Release: s.releaseFlag(o.Settings), Subject: s.subject(o.Settings, o.Subject, nil)})
+		id.Scenarios = append(id.Scenarios, stored.Scenario{Name: s.Name, World: s.World, Text: s.hash(), File: s.File, Release: s.releaseFlag(o.Settings), Subject: s.subject(o.Settings, o.Subject, nil)})
 	}
 	sum, err := binaryhash.Of(o.Worker[0])
 	if err != nil {
@@ -318,7 +319,7 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 	if err := removeSummary(f.Dir); err != nil {
 		return err
 	}
-	f.repeats = f.provisionalRuns()
+	f.repeats = f.ProvisionalRuns()
 	f.publishStatus()
 	outlook, err := f.preflight()
 	if err != nil {
@@ -403,14 +404,14 @@ func removeSummary(dir string) error {
 // jobs yields the runs that have no final result yet. It covers all scenarios for one seed before
 // moving to the next seed.
 func (f *fleet) jobs() iter.Seq[job] {
-	final := make(map[run]bool, len(f.runs)) // a copy, because results arrive while the jobs are read
-	for at := range f.runs {
-		final[at] = f.isFinal(at)
+	final := make(map[stored.Run]bool, len(f.Records)) // a copy, because results arrive while the jobs are read
+	for _, r := range f.Records {
+		final[stored.RunOf(r)] = r.Final()
 	}
 	return func(give func(job) bool) {
 		for n := range f.Seeds {
 			for i, s := range f.Scenarios {
-				isOpen := n < f.seedsOf(i) && !f.sweeps[i].learnsIn(n) && !final[run{s.Name, f.From + n}]
+				isOpen := n < f.seedsOf(i) && !f.sweeps[i].learnsIn(n) && !final[stored.Run{Scenario: s.Name, Seed: f.From + n}]
 				if isOpen && !give(f.newJob(i, f.From+n)) {
 					return
 				}
@@ -440,11 +441,11 @@ func runDir(scenario string, seed uint64) string {
 // addRecord adds a record to the campaign's totals. It ignores duplicates and seeds outside
 // the requested range.
 func (f *fleet) addRecord(r result.Record) {
-	if r.Seed < f.From || r.Seed-f.From >= f.Seeds || !f.enter(r) {
+	if r.Seed < f.From || r.Seed-f.From >= f.Seeds || !f.Enter(r) {
 		return
 	}
-	f.progress.Done = int64(len(f.records))
-	delete(f.repeats, runOf(r))
+	f.progress.Done = int64(len(f.Records))
+	delete(f.repeats, stored.RunOf(r))
 	if r.Outcome != reports.Failed {
 		return
 	}
@@ -497,7 +498,7 @@ func (f *fleet) show(doing, detail string) {
 		return
 	}
 	if p.Failed >= f.regroupAt { // grouping reads every record, so a large campaign does it less often
-		p.Findings, f.regroupAt = len(result.File(f.records)), p.Failed+1+p.Failed/50
+		p.Findings, f.regroupAt = len(result.File(f.Records)), p.Failed+1+p.Failed/50
 	}
 	shown := *p
 	shown.Done = done
@@ -510,9 +511,9 @@ func (f *fleet) summarize() result.Campaign {
 		From: f.From, Seeds: f.Seeds, Settings: f.Settings, Scenarios: f.asked, Reproduce: f.reproduce,
 		Throughput:  result.Throughput{Workers: f.Parallel, Runs: f.progress.Now, Elapsed: int64(f.elapsed)},
 		Environment: campaign.Environment(),
-	}, f.records)
+	}, f.Records)
 	c.Shard = f.Shard
-	c.Attempts = f.attempts
+	c.Attempts = f.Attempts
 	if f.Parts != nil {
 		f.Parts.describe(&c)
 	} else if !f.Merged {

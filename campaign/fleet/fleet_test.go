@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/internal/platform"
 	"pestle/internal/testsize"
 	"pestle/reports"
@@ -164,7 +165,7 @@ func TestCampaign(t *testing.T) {
 	if len(c.Findings) != 1 || c.Findings[0].Property != "no-data-loss" || c.Findings[0].Rate.K != c.Runs.Failed {
 		t.Fatalf("findings %+v, want every failing run in one", c.Findings)
 	}
-	_, had, _, err := readResults(strings.NewReader(lines(t, o)))
+	_, had, _, err := stored.ParseResults(strings.NewReader(lines(t, o)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -177,7 +178,7 @@ func TestCampaign(t *testing.T) {
 		if want := fmt.Sprintf("runs/tiny-%d", e.Seed); e.Dir != want {
 			t.Errorf("the run of seed %d is kept in %q, want %q", e.Seed, e.Dir, want)
 		}
-		v, err := reports.ReadVerdict(filepath.Join(o.Dir, e.Dir))
+		v, err := stored.ReadVerdict(filepath.Join(o.Dir, e.Dir))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -240,7 +241,7 @@ func TestResume(t *testing.T) {
 	// A duplicate record counts once.
 	first := got[strings.Index(got, "\n")+1:]
 	first = first[:strings.Index(first, "\n")+1]
-	if err := os.WriteFile(filepath.Join(o.Dir, ResultsName), []byte(got+first), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(o.Dir, stored.ResultsName), []byte(got+first), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	sameFindings(t, "with a line twice", c, carryOut(t, o))
@@ -347,7 +348,7 @@ func TestTwoScenariosOfOneName(t *testing.T) {
 
 func lines(t *testing.T, o Options) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(o.Dir, ResultsName))
+	text, err := os.ReadFile(filepath.Join(o.Dir, stored.ResultsName))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -378,7 +379,7 @@ func TestShrink(t *testing.T) {
 		f.Story.Faults > f.Story.WasFaults || f.Story.Messages >= f.Story.WasMessages || f.Story.Messages > 10 {
 		t.Fatalf("smallest run %+v", f.Story)
 	}
-	small, err := reports.ReadVerdict(filepath.Join(o.Dir, f.Story.Dir))
+	small, err := stored.ReadVerdict(filepath.Join(o.Dir, f.Story.Dir))
 	if err != nil {
 		t.Fatal(err)
 	}

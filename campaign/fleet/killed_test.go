@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/internal/testsize"
 )
 
@@ -110,7 +111,7 @@ func TestTimedOutWorkerCanCleanUp(t *testing.T) {
 
 // records returns the number of records that the campaign has written so far.
 func records(o Options) int {
-	text, err := os.ReadFile(filepath.Join(o.Dir, ResultsName))
+	text, err := os.ReadFile(filepath.Join(o.Dir, stored.ResultsName))
 	if err != nil {
 		return 0 // the file does not exist yet
 	}

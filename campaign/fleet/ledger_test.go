@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/reports"
 )
 
@@ -31,24 +32,24 @@ func TestWhichAttemptIsTheResultOfASeed(t *testing.T) {
 		{"diverged pass", "diverged", true, 0},
 		{"pass fail pass", "fail", true, 0},
 	} {
-		var l ledger
+		var l stored.Ledger
 		for name := range strings.FieldsSeq(c.lines) {
 			r := kinds[name]
 			r.Dir = name
-			l.enter(r)
+			l.Enter(r)
 		}
 		got := ""
-		for _, r := range l.records {
+		for _, r := range l.Records {
 			got += r.Dir
 		}
 		if got != c.want {
 			t.Errorf("%s: the result is %q, want %q", c.lines, got, c.want)
 		}
-		if l.isFinal(run{}) != c.final {
+		if l.IsFinal(stored.Run{}) != c.final {
 			t.Errorf("%s: the result should be final: %v", c.lines, c.final)
 		}
-		if len(l.attempts) != c.attempts {
-			t.Errorf("%s: the attempts are %v, want %d", c.lines, l.attempts, c.attempts)
+		if len(l.Attempts) != c.attempts {
+			t.Errorf("%s: the attempts are %v, want %d", c.lines, l.Attempts, c.attempts)
 		}
 	}
 }
@@ -109,8 +110,8 @@ func TestMergingKeepsAFailureFromAnEarlierUseOfADirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	merged := ledgerOf(parts.records)
-	if got := merged.records[merged.runs[runOf(lost)]].Outcome; got != reports.Failed {
+	merged := stored.LedgerOf(parts.records)
+	if got := merged.Result(stored.RunOf(lost)).Outcome; got != reports.Failed {
 		t.Errorf("the merged result of the seed is %s", got)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/reports"
 )
 
@@ -39,7 +40,7 @@ func (p *Parts) CopyTo(out string) (err error) {
 	defer func() { err = errors.Join(err, l.close()) }()
 	missing, ok := p.recordsBeyond(had)
 	if !ok {
-		return fmt.Errorf("%s already contains other runs: %w", out, ErrInUse)
+		return fmt.Errorf("%s already contains other runs: %w", out, stored.ErrInUse)
 	}
 	if err := removeSummary(out); err != nil {
 		return err
@@ -76,11 +77,13 @@ func sameDir(a, b string) bool {
 // record that is in none of the campaigns being merged.
 func (p *Parts) recordsBeyond(had []result.Record) ([]result.Record, bool) {
 	type execution struct {
-		run
+		stored.Run
 		at, worked int64
 		outcome    reports.Outcome
 	}
-	key := func(r result.Record) execution { return execution{run{r.Scenario, r.Seed}, r.At, r.Worked, r.Outcome} }
+	key := func(r result.Record) execution {
+		return execution{stored.Run{Scenario: r.Scenario, Seed: r.Seed}, r.At, r.Worked, r.Outcome}
+	}
 	inParts := map[execution]bool{} // whether each existing record is in one of the campaigns being merged
 	for _, r := range had {
 		inParts[key(r)] = false
@@ -97,31 +100,6 @@ func (p *Parts) recordsBeyond(had []result.Record) ([]result.Record, bool) {
 		return cmp.Or(cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Scenario, b.Scenario))
 	})
 	return beyond, !slices.ContainsFunc(had, func(r result.Record) bool { return !inParts[key(r)] })
-}
-
-// Records reads a campaign's identity and the record of each finished run. The campaign may
-// still be running.
-func Records(dir string) (*Identity, []result.Record, error) {
-	id, lines, err := AllRecords(dir)
-	return id, ledgerOf(lines).records, err
-}
-
-// AllRecords is like Records, but also returns the attempts that were cut off or replaced. It keeps
-// the order of the file.
-func AllRecords(dir string) (*Identity, []result.Record, error) {
-	file, err := os.Open(filepath.Join(dir, ResultsName))
-	if err != nil {
-		return nil, nil, fmt.Errorf("read the campaign's records: %w", err)
-	}
-	defer file.Close()
-	id, records, _, err := readResults(file)
-	if err == nil && id == nil {
-		err = errors.New("the file is empty")
-	}
-	if err != nil {
-		return nil, nil, fmt.Errorf("read %s: %w", file.Name(), err)
-	}
-	return id, records, nil
 }
 
 // copyRuns copies the run directories that a campaign kept. It skips minimized runs,
@@ -154,4 +132,9 @@ func copyDir(from, to string) error {
 		return err
 	}
 	return os.Rename(partial, to)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }

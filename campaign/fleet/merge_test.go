@@ -60,22 +60,6 @@ func TestMergeCampaignOfFirstRelease(t *testing.T) {
 	}
 }
 
-func TestTargetOfFirstReleaseComesFromThePlan(t *testing.T) {
-	dir := t.TempDir()
-	writePlan(t, filepath.Join(dir, "runs", "a-2"), `{"schema":1,"target":{"kind":"nsq"}}`)
-	records := []result.Record{{Scenario: "a", Dir: "runs/a-1"}, {Scenario: "a", Dir: "runs/a-2"}}
-	if got := targetOf(dir, result.Scenario{Name: "a", World: "process"}, records); got != "nsq" {
-		t.Errorf("the target is %q, want nsq", got)
-	}
-}
-
-func writePlan(t *testing.T, dir, text string) {
-	t.Helper()
-	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "plan.json"), []byte(text), 0o644)); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func TestOverlappingParts(t *testing.T) {
 	part := func(world string, from, seeds uint64) Part {
 		return Part{Campaign: result.Campaign{From: from, Seeds: seeds, Scenarios: []result.Scenario{{World: world}}}}
@@ -109,5 +93,12 @@ func TestAwaitGivesUpOnUnfinishedShards(t *testing.T) {
 		if _, err := Await(t.Context(), []Expected{{Dir: dir, Shard: shard}}, 0, func(int) {}); !errors.Is(err, ErrStalled) {
 			t.Errorf("%s: error %v, want ErrStalled", name, err)
 		}
+	}
+}
+
+func writePlan(t *testing.T, dir, text string) {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "plan.json"), []byte(text), 0o644)); err != nil {
+		t.Fatal(err)
 	}
 }

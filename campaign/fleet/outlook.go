@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"pestle/campaign"
+	"pestle/campaign/stored"
 	"pestle/compose"
 	"pestle/faults"
 	"pestle/internal/worlds"
@@ -65,7 +66,7 @@ func sharedState(plan scenarios.Plan) string {
 
 // preflight checks that this machine can run the seeds that have no result yet.
 func (f *fleet) preflight() (Outlook, error) {
-	o := Outlook{Runs: f.progress.Total - f.finalRuns(), Notes: f.subjectNotes(), onlyOwnContainers: true}
+	o := Outlook{Runs: f.progress.Total - f.FinalRuns(), Notes: f.subjectNotes(), onlyOwnContainers: true}
 	// A run that repeats exactly keeps one CPU busy, so there is nothing to measure.
 	o.Adapts = f.Adapt && (o.Runs > 1 || len(f.sweeps) > 0) && !slices.ContainsFunc(f.Scenarios, func(s Source) bool { return worlds.Repeats(s.World) })
 	for i, s := range f.Scenarios {
@@ -79,7 +80,7 @@ func (f *fleet) preflight() (Outlook, error) {
 		var sample scenarios.Plan // the first plan, with the faults of all sampled ones
 		var open, sampled, chaos int64
 		for n := range f.seedsOf(i) {
-			if f.isFinal(run{s.Name, f.From + n}) {
+			if f.IsFinal(stored.Run{Scenario: s.Name, Seed: f.From + n}) {
 				continue
 			}
 			if open++; sampled == sampledPlans {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/reports"
 )
 
@@ -61,7 +62,7 @@ func TestAStoppedCampaignRecordsItsError(t *testing.T) {
 	o := options(t, tiny, 2)
 	o.Worker = []string{"/usr/bin/env", "false"}
 	_, stopped := Run(t.Context(), o)
-	c, err := Read(o.Dir)
+	c, err := stored.Read(o.Dir)
 	if stopped == nil || err != nil || c.Ended != result.EndedError || c.Error != stopped.Error() || c.Status != reports.HarnessError {
 		t.Fatalf("stopped by %v; read %s, %q, error %v", stopped, c.Ended, c.Error, err)
 	}

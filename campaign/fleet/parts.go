@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/internal/worlds"
 	"pestle/reports"
 )
@@ -24,7 +25,7 @@ type Parts struct {
 	List  []Part
 	Range result.Range
 
-	id      Identity
+	id      stored.Identity
 	records []result.Record
 	leftOut map[string]bool // run directories to skip, because another campaign has the result of their seed
 }
@@ -36,22 +37,22 @@ func ReadParts(dirs []string) (*Parts, error) {
 	}
 	p := &Parts{leftOut: map[string]bool{}}
 	for i, dir := range dirs {
-		c, err := Read(dir)
+		c, err := stored.Read(dir)
 		if err != nil {
 			return nil, err
 		}
-		id, records, err := AllRecords(dir)
+		id, records, err := stored.AllRecords(dir)
 		if err != nil {
 			return nil, err
 		}
 		if i == 0 {
 			p.id, p.Range = *id, c.WholeRange()
 			p.id.Shard = nil
-		} else if why := p.id.differs(*id); why != "" {
+		} else if why := p.id.Differs(*id); why != "" {
 			return nil, fmt.Errorf("%s does not belong to the same campaign as %s: %s", dir, dirs[0], why)
-		} else if len(ledgerOf(p.records).records) == 0 { // a shard without runs has tested nothing
+		} else if len(stored.LedgerOf(p.records).Records) == 0 { // a shard without runs has tested nothing
 			p.id.Scenarios = id.Scenarios
-		} else if why := id.With(records).subjectDiffers(p.id.With(p.records)); why != "" && len(ledgerOf(records).records) > 0 {
+		} else if why := id.With(records).SubjectDiffers(p.id.With(p.records)); why != "" && len(stored.LedgerOf(records).Records) > 0 {
 			return nil, fmt.Errorf("%s cannot be merged with %s, because %s; run all shards on one subject", dir, dirs[0], why)
 		}
 		if err := p.add(Part{Dir: dir, Campaign: c}); err != nil {
@@ -72,7 +73,7 @@ func ReadParts(dirs []string) (*Parts, error) {
 // from an earlier use of the directory, because another campaign covers them. A failure is never
 // skipped, and its run takes the place of the other campaign's.
 func (p *Parts) addRecords(dir string, own result.Range, records []result.Record, dirs []string) {
-	for _, r := range slices.Concat(records, UnrecordedFailures(dir)) {
+	for _, r := range slices.Concat(records, (Local{}).UnrecordedFailures(dir)) {
 		kept := runDir(r.Scenario, r.Seed)
 		leftOver := r.Seed < own.From || r.Seed-own.From >= own.Seeds
 		if leftOver && r.Outcome != reports.Failed {
@@ -150,7 +151,7 @@ func (p *Parts) Differs(o Options) (string, error) {
 	if label := p.Label(); label != o.Subject {
 		return fmt.Sprintf("that campaign had the subject %q, not %q", label, o.Subject), err
 	}
-	return id.differs(p.id), err
+	return id.Differs(p.id), err
 }
 
 // Label returns the user's label for what the campaigns tested, or "".

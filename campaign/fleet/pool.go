@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/internal/worlds"
 	"pestle/reports"
 )
@@ -157,7 +158,7 @@ func (f *fleet) attempt(ctx context.Context, w *worker, j job, s *seat) (t jobRe
 		}
 	}
 	began := time.Now()
-	this := run{source.Name, j.Seed}
+	this := stored.Run{Scenario: source.Name, Seed: j.Seed}
 	if !worlds.IsSimulated(source.World) && j.Trial == nil { // the others are over before a line could show them
 		f.activity.begin(this, began)
 		defer f.activity.end(this)

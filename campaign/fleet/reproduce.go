@@ -11,13 +11,12 @@ import (
 
 	"pestle/campaign/result"
 	"pestle/campaign/shrink"
+	"pestle/campaign/stored"
 	"pestle/internal/format"
 	"pestle/internal/platform"
-	"pestle/internal/rundir"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/page"
-	"pestle/scenarios"
 )
 
 // reproduceFindings saves run directories for each distinct failure: its first run, its
@@ -53,7 +52,7 @@ func (f *fleet) shrinksInSimulator(e result.Example) bool {
 	if worlds.IsSimulated(world) {
 		return true
 	}
-	plan, err := scenarios.ReadPlan(rundir.Plan(filepath.Join(f.Dir, e.Dir)))
+	plan, err := stored.ReadPlan(filepath.Join(f.Dir, e.Dir))
 	return err == nil && shrink.LeadsToSimulator(plan, world)
 }
 
@@ -100,13 +99,13 @@ func (f *fleet) saveExamples(ctx context.Context) error {
 }
 
 func (f *fleet) record(scenario string, seed uint64) *result.Record {
-	return &f.records[f.runs[run{scenario, seed}]]
+	return f.Result(stored.Run{Scenario: scenario, Seed: seed})
 }
 
 // alreadySaved reports whether dir already holds the example run, saved before the campaign
 // was interrupted.
 func (f *fleet) alreadySaved(e result.Example, dir string) bool {
-	v, err := reports.ReadVerdict(filepath.Join(f.Dir, dir))
+	v, err := stored.ReadVerdict(filepath.Join(f.Dir, dir))
 	return err == nil && v.TraceHash == e.TraceHash && v.PlanHash == e.PlanHash
 }
 

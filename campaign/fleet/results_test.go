@@ -8,15 +8,16 @@ import (
 	"testing"
 
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/internal/testsize"
 	"pestle/internal/textfile/texttest"
 	"pestle/reports"
 )
 
-func sampleIdentity() Identity {
-	return Identity{
-		Schema: recordSchema, Pestle: "pestle 1", Binary: "aaaa", Settings: []string{"a=b"},
-		Scenarios: []sameScenario{{Name: "tiny", World: "sim", Text: "1111"}},
+func sampleIdentity() stored.Identity {
+	return stored.Identity{
+		Schema: stored.RecordSchema, Pestle: "pestle 1", Binary: "aaaa", Settings: []string{"a=b"},
+		Scenarios: []stored.Scenario{{Name: "tiny", World: "sim", Text: "1111"}},
 	}
 }
 
@@ -53,7 +54,7 @@ func written(t *testing.T, seeds ...uint64) (dir, path string) {
 			t.Fatal(err)
 		}
 	}
-	return dir, filepath.Join(dir, ResultsName)
+	return dir, filepath.Join(dir, stored.ResultsName)
 }
 
 // Wherever the last line is torn, the complete lines before it are kept and new records can
@@ -135,21 +136,21 @@ func TestAnotherCampaign(t *testing.T) {
 	dir, _ := written(t, 1)
 	for _, c := range []struct {
 		want   string
-		change func(*Identity)
+		change func(*stored.Identity)
 	}{
-		{"format version 1, but this build writes version 2", func(id *Identity) { id.Schema = 2 }},
-		{"a different build of Pestle (pestle 1, aaaa; this one is pestle 2, aaaa)", func(id *Identity) { id.Pestle = "pestle 2" }},
-		{"a different build of Pestle (pestle 1, aaaa; this one is pestle 1, bbbb)", func(id *Identity) { id.Binary = "bbbb" }},
-		{`that campaign had the settings ["a=b"], not []`, func(id *Identity) { id.Settings = nil }},
-		{"the number of scenarios in that campaign was 1, not 2", func(id *Identity) { id.Scenarios = append(id.Scenarios, sameScenario{}) }},
-		{"that campaign ran tiny with --world sim, not small with --world sim", func(id *Identity) { id.Scenarios[0].Name = "small" }},
-		{"that campaign ran tiny with --world sim, not tiny with --world process", func(id *Identity) { id.Scenarios[0].World = "process" }},
-		{"a different version of the scenario file of tiny", func(id *Identity) { id.Scenarios[0].Text = "2222" }},
+		{"format version 1, but this build writes version 2", func(id *stored.Identity) { id.Schema = 2 }},
+		{"a different build of Pestle (pestle 1, aaaa; this one is pestle 2, aaaa)", func(id *stored.Identity) { id.Pestle = "pestle 2" }},
+		{"a different build of Pestle (pestle 1, aaaa; this one is pestle 1, bbbb)", func(id *stored.Identity) { id.Binary = "bbbb" }},
+		{`that campaign had the settings ["a=b"], not []`, func(id *stored.Identity) { id.Settings = nil }},
+		{"the number of scenarios in that campaign was 1, not 2", func(id *stored.Identity) { id.Scenarios = append(id.Scenarios, stored.Scenario{}) }},
+		{"that campaign ran tiny with --world sim, not small with --world sim", func(id *stored.Identity) { id.Scenarios[0].Name = "small" }},
+		{"that campaign ran tiny with --world sim, not tiny with --world process", func(id *stored.Identity) { id.Scenarios[0].World = "process" }},
+		{"a different version of the scenario file of tiny", func(id *stored.Identity) { id.Scenarios[0].Text = "2222" }},
 	} {
 		id := sampleIdentity()
 		c.change(&id)
 		_, _, err := openResults(dir, id)
-		if !errors.Is(err, ErrInUse) || !strings.Contains(err.Error(), c.want) {
+		if !errors.Is(err, stored.ErrInUse) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("error %v, want one with %q", err, c.want)
 		}
 	}
@@ -167,7 +168,7 @@ func TestDirectoryInUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer shut(t, l)
-	if _, _, err := openResults(dir, sampleIdentity()); !errors.Is(err, ErrInUse) || !strings.Contains(err.Error(), "another campaign is running") {
+	if _, _, err := openResults(dir, sampleIdentity()); !errors.Is(err, stored.ErrInUse) || !strings.Contains(err.Error(), "another campaign is running") {
 		t.Errorf("while it is open: %v", err)
 	}
 
@@ -175,10 +176,10 @@ func TestDirectoryInUse(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(foreign, "file"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := openResults(foreign, sampleIdentity()); !errors.Is(err, ErrInUse) || !strings.Contains(err.Error(), "not empty") {
+	if _, _, err := openResults(foreign, sampleIdentity()); !errors.Is(err, stored.ErrInUse) || !strings.Contains(err.Error(), "not empty") {
 		t.Errorf("in another's directory: %v", err)
 	}
-	if _, err := os.Stat(filepath.Join(foreign, ResultsName)); !errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(foreign, stored.ResultsName)); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("it left something there: %v", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pestle/campaign/stored"
 	"pestle/internal/format"
 )
 
@@ -22,7 +23,7 @@ func TestMergeIgnoresEarlierSeedsOfAPart(t *testing.T) {
 	if err := Merge([]string{first.Dir, second.Dir}, out); err != nil {
 		t.Fatal(err)
 	}
-	if _, records, err := Records(out); err != nil || len(records) != 2 {
+	if _, records, err := stored.Records(out); err != nil || len(records) != 2 {
 		t.Errorf("%d records and the error %v, want one record for each of 2 seeds", len(records), err)
 	}
 	if exists(filepath.Join(out, runDir("tiny", 2))) {
@@ -39,7 +40,7 @@ func TestCommandOfAMovedCampaignResumesItWhereItIs(t *testing.T) {
 	if err := os.Rename(o.Dir, moved); err != nil {
 		t.Fatal(err)
 	}
-	if c, err := Read(moved); err != nil || c.Command != command+format.Quoted(moved) {
+	if c, err := stored.Read(moved); err != nil || c.Command != command+format.Quoted(moved) {
 		t.Errorf("the command is %s, the error %v", c.Command, err)
 	}
 }
@@ -49,7 +50,7 @@ func TestAFileIsNoCampaignDirectory(t *testing.T) {
 	if err := os.WriteFile(o.Dir, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Run(t.Context(), o); !errors.Is(err, ErrInUse) {
-		t.Errorf("the error is %v, want ErrInUse", err)
+	if _, err := Run(t.Context(), o); !errors.Is(err, stored.ErrInUse) {
+		t.Errorf("the error is %v, want stored.ErrInUse", err)
 	}
 }

@@ -3,16 +3,15 @@ package fleet
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 
 	"pestle/campaign"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/compose"
 	"pestle/internal/worlds"
 	"pestle/reports/subject"
 	"pestle/scenarios"
-	"pestle/systems/target"
 )
 
 // This file keeps the results of different subjects out of one campaign.
@@ -55,68 +54,6 @@ func (s Source) releaseFlag(settings []string) string {
 	return campaign.ReleaseFlag(scenario.Target)
 }
 
-// Present reads the file of a campaign's scenario again. It returns the file's hash, as in
-// Identity, and what it would test now, with the files that its runs used. Both are empty if this machine has no such scenario.
-func Present(s result.Scenario, settings []string) (hash string, now *subject.Subject) {
-	if info, err := os.Stat(s.File); err == nil && !info.Mode().IsRegular() {
-		return "", nil // a pipe cannot be read twice
-	}
-	file, text, err := scenarios.Read(s.File)
-	if err != nil {
-		return "", nil
-	}
-	parsed, _ := scenarios.Parse(file, text, settings) // a file that has become invalid has another hash
-	source := Source{File: file, Text: string(text), World: s.World, System: parsed.Target.Description}
-	if parsed.Target.Image != "" && s.Subject != nil && target.ValidVersion(s.Subject.Version) {
-		source.Release = s.Subject.Version // another release has another image, which the subject shows
-	}
-	if parsed.Name != s.Name {
-		return source.hash(), nil
-	}
-	return source.hash(), source.subject(settings, "", s.Subject)
-}
-
-// With returns the identity with what the records add to its subjects.
-func (a Identity) With(records []result.Record) Identity {
-	a.Scenarios = slices.Clone(a.Scenarios)
-	for i, s := range a.Scenarios {
-		if s.Subject == nil {
-			continue
-		}
-		known := *s.Subject
-		for j := range records {
-			if records[j].Scenario == s.Name {
-				records[j].AddTo(&known)
-			}
-		}
-		a.Scenarios[i].Subject = &known
-	}
-	return a
-}
-
-// subjectDiffers describes how the subjects differ from those of an identity with the same
-// scenarios, or returns "".
-func (a Identity) subjectDiffers(old Identity) string {
-	for i, s := range a.Scenarios {
-		now, was := s.Subject, old.Scenarios[i].Subject
-		if now == nil || was == nil {
-			continue
-		}
-		if changes := now.ChangesSince(*was); len(changes) > 0 {
-			return fmt.Sprintf("the subject of %s is not the same: %s", s.Name, changes)
-		}
-		if ours, theirs := replacedInPlans(now), replacedInPlans(was); !slices.Equal(ours, theirs) {
-			return fmt.Sprintf("the faults of %s that were replaced by weaker ones changed from %q to %q", s.Name, theirs, ours)
-		}
-	}
-	return ""
-}
-
-// replacedInPlans names the replaced faults that are known before a run.
-func replacedInPlans(s *subject.Subject) []string {
-	return slices.DeleteFunc(s.Replaced(), func(name string) bool { return name == subject.StepFaults })
-}
-
 // checkUsedFiles returns ErrInUse if a file that the campaign's earlier runs used has changed since.
 func (f *fleet) checkUsedFiles() error {
 	for i, source := range f.Scenarios {
@@ -129,7 +66,7 @@ func (f *fleet) checkUsedFiles() error {
 			continue
 		}
 		if changes := now.ChangesSince(*known); len(changes) > 0 {
-			return fmt.Errorf("the results in %s cannot be reused, because the subject of %s is not the same: %s; a file of the project counts if any program opened it during a run; %w", f.Dir, source.Name, changes, ErrInUse)
+			return fmt.Errorf("the results in %s cannot be reused, because the subject of %s is not the same: %s; a file of the project counts if any program opened it during a run; %w", f.Dir, source.Name, changes, stored.ErrInUse)
 		}
 	}
 	return nil
@@ -143,7 +80,7 @@ func (f *fleet) confirmSubject(scenario int, r *result.Record) error {
 	if known == nil || worlds.IsSimulated(source.World) {
 		return nil
 	}
-	hasRun := slices.ContainsFunc(f.records, func(o result.Record) bool { return o.Scenario == source.Name && o.Final() })
+	hasRun := slices.ContainsFunc(f.Records, func(o result.Record) bool { return o.Scenario == source.Name && o.Final() })
 	lasted := func(name string) bool {
 		return hasRun && slices.ContainsFunc(known.Parts, func(p subject.Part) bool { return p.Name == name })
 	}

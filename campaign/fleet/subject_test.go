@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/reports"
 )
 
@@ -22,7 +23,7 @@ func TestResultsOfAnotherSubjectAreNotReusedOrMerged(t *testing.T) {
 		t.Errorf("merge: %v", err)
 	}
 	first.Subject = "two"
-	if _, err := Run(t.Context(), first); !errors.Is(err, ErrInUse) {
+	if _, err := Run(t.Context(), first); !errors.Is(err, stored.ErrInUse) {
 		t.Errorf("resume: %v", err)
 	}
 }

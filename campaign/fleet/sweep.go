@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/internal/filepoint"
 	"pestle/internal/gap"
@@ -104,11 +105,11 @@ func (f *fleet) countRuns() {
 func (f *fleet) learnedPoints(scenario int) [][]filepoint.Point {
 	learned := make([][]filepoint.Point, len(f.sweeps[scenario].draws))
 	for i := range learned {
-		at := run{f.Scenarios[scenario].Name, f.From + uint64(i)}
-		if !f.isFinal(at) {
+		at := stored.Run{Scenario: f.Scenarios[scenario].Name, Seed: f.From + uint64(i)}
+		if !f.IsFinal(at) {
 			return nil
 		}
-		r := f.record(at.scenario, at.seed)
+		r := f.record(at.Scenario, at.Seed)
 		if r.FileTrial == nil {
 			continue
 		}
@@ -126,13 +127,13 @@ func (f *fleet) learnedPoints(scenario int) [][]filepoint.Point {
 
 // checkTrialNumbers returns ErrInUse if a seed in the campaign's directory stands for another trial now.
 func (f *fleet) checkTrialNumbers() error {
-	for _, r := range f.records {
+	for _, r := range f.Records {
 		if r.FileTrial == nil {
 			continue
 		}
 		planned := f.newJob(f.scenarioIndex(r.Scenario), r.Seed).Trial
 		if planned == nil || planned.Name != r.FileTrial.Name {
-			return fmt.Errorf("%s has a sweep that was merged or had another --shard, so it cannot be resumed here; resume each shard, or %w", f.Dir, ErrInUse)
+			return fmt.Errorf("%s has a sweep that was merged or had another --shard, so it cannot be resumed here; resume each shard, or %w", f.Dir, stored.ErrInUse)
 		}
 	}
 	return nil
@@ -146,7 +147,7 @@ func (f *fleet) learn(ctx context.Context) error {
 			continue
 		}
 		for n := range min(uint64(len(f.sweeps[i].draws)), f.Seeds) {
-			if !f.isFinal(run{source.Name, f.From + n}) {
+			if !f.IsFinal(stored.Run{Scenario: source.Name, Seed: f.From + n}) {
 				jobs = append(jobs, f.newJob(i, f.From+n))
 			}
 		}
@@ -193,7 +194,7 @@ func (f *fleet) trialWorkers() int {
 	isLong := func(r result.Record) bool {
 		return r.FileTrial != nil && r.FileTrial.Name == "" && time.Duration(r.Elapsed) > shortTrial
 	}
-	if slices.ContainsFunc(f.records, isLong) {
+	if slices.ContainsFunc(f.Records, isLong) {
 		return max(1, min(cpus, int(freeMemory()/memoryOfLongTrial)))
 	}
 	return min(shortTrialsPerCPU*cpus, mostRuns)
@@ -231,7 +232,7 @@ func addFileTrial(r *result.Record, run reports.Run, verdict checker.Verdict) {
 	r.Latency = 0
 	// The sweep as a whole accounts for the points that were not reached.
 	r.Gaps = slices.DeleteFunc(slices.Clone(r.Gaps), isUnreached)
-	run.SetSkipped(slices.DeleteFunc(slices.Clone(run.Skipped), isUnreached))
+	run.Skipped = slices.DeleteFunc(slices.Clone(run.Skipped), isUnreached)
 	if r.Outcome == reports.Inconclusive && run.Outcome(verdict) == reports.Passed {
 		r.Outcome = reports.Passed
 		r.Missing = nil

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"pestle/campaign/fleet"
 	"pestle/campaign/result"
 )
 
@@ -54,7 +55,7 @@ func TestIncompleteCampaigns(t *testing.T) {
 }
 
 func TestCampaignOfFirstRelease(t *testing.T) {
-	c, err := Read("../fleet/testdata/0.1.0")
+	c, err := Read("../fleet/testdata/0.1.0", fleet.Local{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/internal/format"
 	"pestle/internal/worlds"
 	"pestle/reports"
@@ -31,29 +31,25 @@ type Campaign struct {
 
 // Read reads the campaign in a directory, and compares its scenarios and subjects with the files
 // that this machine has now.
-func Read(dir string) (Campaign, error) {
-	read, err := fleet.Read(dir)
+func Read(dir string, local Machine) (Campaign, error) {
+	read, err := stored.Read(dir)
 	c := Campaign{Dir: dir, drift: map[string]drift{}}
-	if errors.Is(err, fleet.ErrUnfinished) {
+	if errors.Is(err, stored.ErrUnfinished) {
 		c.unfinished = "was killed"
-		if fleet.IsRunning(dir) {
+		if stored.IsRunning(dir) {
 			c.unfinished = stillRunning
 		}
-		read, err = fleet.ReadUnfinished(dir)
+		read, err = stored.ReadUnfinished(dir)
 	}
 	c.Campaign = read
-	_, c.records, _ = fleet.Records(dir) // the decision says so if it needs records that are missing
-	if c.MixesEvidence() {
-		c.SeparateEvidence(c.records)
-	}
-	c.origin = originOf(c)
-	c.unrecorded = fleet.UnrecordedFailures(dir)
+	_, c.records, _ = stored.Records(dir) // the decision says so if it needs records that are missing
+	c.origin = originOf(c, local.Environment())
+	c.unrecorded = local.UnrecordedFailures(dir)
 	c.markFailedAttempts()
-	c.readKeptRuns()
+	c.readKeptRuns(local)
 	for _, s := range c.Scenarios {
-		c.drift[s.Name] = c.driftOf(s)
+		c.drift[s.Name] = c.driftOf(s, local)
 	}
-	c.deriveSubjects()
 	return c, err
 }
 
@@ -100,10 +96,10 @@ func (g *evaluator) newJudged(c *Campaign) Judged {
 		j.Warning = strings.TrimSpace(fmt.Sprintf("%s In %s, %s", j.Warning, c.Dir, note))
 	}
 	if c.MixesEvidence() {
-		j.Warning = strings.TrimSpace(fmt.Sprintf("%s %s has inconclusive runs and lacks its %s, so its messages, faults and times do not count.", j.Warning, c.Dir, fleet.ResultsName))
+		j.Warning = strings.TrimSpace(fmt.Sprintf("%s %s has inconclusive runs and lacks its %s, so its messages, faults and times do not count.", j.Warning, c.Dir, stored.ResultsName))
 	}
 	if c.Oldest != "" && c.records == nil && len(g.campaigns) > 1 {
-		j.Warning = strings.TrimSpace(fmt.Sprintf("%s %s lacks its %s, so Pestle cannot tell whether it repeats the runs of another campaign.", j.Warning, c.Dir, fleet.ResultsName))
+		j.Warning = strings.TrimSpace(fmt.Sprintf("%s %s lacks its %s, so Pestle cannot tell whether it repeats the runs of another campaign.", j.Warning, c.Dir, stored.ResultsName))
 	}
 	for _, s := range c.Scenarios {
 		totals := s.FaultTotals()

@@ -9,7 +9,7 @@
 //	if err != nil {
 //		return err // gate.yaml:7:5: unknown key …
 //	}
-//	campaign, err := gate.Read("campaigns/tonight")
+//	campaign, err := gate.Read("campaigns/tonight", fleet.Local{})
 //	decision := gate.Decide(policy, []gate.Campaign{campaign}, time.Now())
 //	os.Exit(decision.ExitCode)
 //

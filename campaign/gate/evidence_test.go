@@ -13,6 +13,7 @@ import (
 
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/reports"
 	"pestle/reports/page/pagetest"
@@ -140,10 +141,10 @@ func ofEarlierRelease(t *testing.T, c Campaign, records []result.Record) Campaig
 		text, err = result.AppendRecord(text, records[i])
 	}
 	if err == nil && records != nil {
-		err = os.WriteFile(filepath.Join(dir, fleet.ResultsName), text, 0o644)
+		err = os.WriteFile(filepath.Join(dir, stored.ResultsName), text, 0o644)
 	}
 	if err == nil {
-		c, err = Read(dir)
+		c, err = Read(dir, fleet.Local{})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -42,7 +42,7 @@ func (g *evaluator) checkFindings() {
 			isOwnService := s.FaultsByRole[result.FaultOnRole(string(faults.Kill), string(faults.Application))] > 0
 			if v.bug != "" {
 				r.Text += "; known bug " + known.Describe(v.bug).String()
-			} else if known.Covers(s.Target) && !isOwnService && !isExplained && !slices.Contains(s.Unrecorded, measureRoles) {
+			} else if known.Covers(s.Target) && !isOwnService && !isExplained && s.RecordsSubject() {
 				r.Text += "; matches no known bug"
 			}
 			r.Waiver = g.waiversBeside(s, v.kind)

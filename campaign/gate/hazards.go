@@ -35,18 +35,7 @@ func hazardsOf(of []part) (sum []checker.Hazard) {
 	for _, s := range of {
 		sum = checker.AddHazards(sum, s.evidence.Hazards)
 	}
-	return checker.AddHazards(sum, unrecordedHazards(sum))
-}
-
-// unrecordedHazards returns the hazards that release 0.8.0 did not have, if only that release has
-// added to the sum. A later one lists graceful-stop for every broker.
-func unrecordedHazards(sum []checker.Hazard) []checker.Hazard {
-	isGracefulStop := func(h checker.Hazard) bool { return h.Name == checker.HazardGracefulStop }
-	if len(sum) == 0 || slices.ContainsFunc(sum, isGracefulStop) {
-		return nil
-	}
-	const limit = "Release 0.8.0, which ran the campaign, does not record it."
-	return []checker.Hazard{{Name: checker.HazardGracefulStop, Limit: limit}, {Name: checker.HazardDelayedMessages, Limit: limit}}
+	return sum
 }
 
 // checkHazards requires evidence of the hazards that the policy names.
@@ -63,7 +52,7 @@ func (g *evaluator) checkHazards(t Target, of []part) {
 	item := t.Kind + " hazards"
 	hazards := hazardsOf(of)
 	if hazards == nil {
-		g.addResult(ruleHazard, reports.Inconclusive, t.At, item, of[0].in.afresh(), "no recent conclusive run has recorded its hazards; releases before 0.8.0 record none")
+		g.addResult(ruleHazard, reports.Inconclusive, t.At, item, of[0].in.afresh(), "no recent conclusive run has recorded its hazards")
 		return
 	}
 	for _, name := range t.Hazards {

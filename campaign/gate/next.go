@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"pestle/campaign"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/internal/rundir"
@@ -26,7 +26,7 @@ type keptRun struct {
 }
 
 // readKeptRuns reads the runs that the gate may point to.
-func (c *Campaign) readKeptRuns() {
+func (c *Campaign) readKeptRuns(local Machine) {
 	const most = 50 // each is read whole
 	var dirs []string
 	for _, f := range c.Findings {
@@ -38,20 +38,20 @@ func (c *Campaign) readKeptRuns() {
 	c.kept = map[string]keptRun{}
 	for _, dir := range dirs {
 		_, known := c.kept[dir]
-		if known || !filepath.IsLocal(dir) || !campaign.IsRunDir(filepath.Join(c.Dir, dir)) {
+		if known || !filepath.IsLocal(dir) || !stored.IsRunDir(filepath.Join(c.Dir, dir)) {
 			continue
 		}
 		c.kept[dir] = keptRun{}
 		if len(c.kept) > most {
 			continue
 		}
-		saved, err := campaign.OpenSaved(filepath.Join(c.Dir, dir))
-		if slug, v, failed := reports.Subject(saved.Verdict); err == nil && failed {
-			diagnosis := reports.Headline(saved.Run, saved.Verdict)
+		run, verdict, err := local.Explain(filepath.Join(c.Dir, dir))
+		if slug, v, failed := reports.Subject(verdict); err == nil && failed {
+			diagnosis := reports.Headline(run, verdict)
 			if onlyLists := strings.Contains(diagnosis, slug); onlyLists {
 				diagnosis = v.Detail
 			}
-			c.kept[dir] = keptRun{page.Clip(diagnosis), v.Identify(slug).Fingerprint, reports.Run{Explanations: saved.Run.Explanations}}
+			c.kept[dir] = keptRun{page.Clip(diagnosis), v.Identify(slug).Fingerprint, reports.Run{Explanations: run.Explanations}}
 		}
 	}
 }
@@ -92,7 +92,7 @@ func (c *Campaign) exactOr(dir string, k kind) string {
 		if !isExample || !sameViolation || f.Story == nil || f.Story.Simulation == nil {
 			continue
 		}
-		if filepath.IsLocal(f.Story.Dir) && campaign.IsRunDir(filepath.Join(c.Dir, f.Story.Dir)) {
+		if filepath.IsLocal(f.Story.Dir) && stored.IsRunDir(filepath.Join(c.Dir, f.Story.Dir)) {
 			return f.Story.Dir
 		}
 	}

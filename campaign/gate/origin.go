@@ -3,8 +3,7 @@ package gate
 import (
 	"regexp"
 
-	"pestle/campaign"
-	"pestle/campaign/fleet"
+	"pestle/campaign/stored"
 	"pestle/reports"
 )
 
@@ -23,12 +22,12 @@ var commitInVersion = regexp.MustCompile(`\(commit ([0-9a-f]+)`)
 
 // originOf reads which build and scenario files a campaign used from its results.ndjson.
 // That file may be missing, because the gate requires only campaign.json.
-func originOf(c Campaign) origin {
-	id, err := fleet.ReadIdentity(c.Dir)
+func originOf(c Campaign, here reports.Environment) origin {
+	id, err := stored.ReadIdentity(c.Dir)
 	if err != nil {
 		return origin{binary: c.Environment.Build}
 	}
-	o := origin{binary: id.Binary, texts: map[string]string{}, otherBuild: id.Binary != campaign.Environment().Build}
+	o := origin{binary: id.Binary, texts: map[string]string{}, otherBuild: id.Binary != here.Build}
 	if match := commitInVersion.FindStringSubmatch(id.Pestle); match != nil {
 		o.commit = match[1]
 	}

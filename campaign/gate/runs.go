@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/internal/format"
 	"pestle/internal/worlds"
 	"pestle/reports"
@@ -102,7 +102,7 @@ func (g *evaluator) checkRecords(c Campaign) {
 	oldest, err := time.Parse(time.RFC3339, c.Oldest)
 	if err == nil && g.ageOf(oldest) > g.MaxAge && int64(len(c.records)) < c.Runs.Done {
 		g.addResult(ruleNewRun, reports.Inconclusive, "", c.Dir+" records", "give the gate the campaign's whole directory",
-			"the oldest run is from %s, and %s is needed to find the recent ones", oldest.Format(time.DateOnly), fleet.ResultsName)
+			"the oldest run is from %s, and %s is needed to find the recent ones", oldest.Format(time.DateOnly), stored.ResultsName)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 )
 
 func from(seed uint64) func(*Campaign) { return func(c *Campaign) { c.From = seed } }
@@ -52,18 +53,18 @@ func TestControlWithSeveralSettings(t *testing.T) {
 func TestCampaignsOfDifferentBuilds(t *testing.T) {
 	read := func(c Campaign, commit, binary string) Campaign {
 		dir := t.TempDir()
-		id, err := json.Marshal(fleet.Identity{Pestle: "pestle 1.0 (" + commit + ", go1.26 linux/amd64)", Binary: binary})
+		id, err := json.Marshal(stored.Identity{Pestle: "pestle 1.0 (" + commit + ", go1.26 linux/amd64)", Binary: binary})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(filepath.Join(dir, fleet.ResultsName), id, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, stored.ResultsName), id, 0o644); err != nil {
 			t.Fatal(err)
 		}
 		c.Schema = result.Schema
 		if err := result.Write(dir, c.Campaign); err != nil {
 			t.Fatal(err)
 		}
-		if c, err = Read(dir); err != nil {
+		if c, err = Read(dir, fleet.Local{}); err != nil {
 			t.Fatal(err)
 		}
 		return c

@@ -8,53 +8,17 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/campaign"
-	"pestle/campaign/fleet"
 	"pestle/campaign/result"
 	"pestle/internal/form"
 	"pestle/internal/gap"
-	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/reports/subject"
-	"pestle/scenarios"
 )
 
 // This file checks that the campaigns tested what is to be released.
 
 // changedSubject is the value of the policy key accept for campaigns of an earlier subject.
 const changedSubject = "changed-subject"
-
-// deriveSubjects gives the scenarios of an earlier release the subjects that their runs show.
-func (c *Campaign) deriveSubjects() {
-	for i := range c.Scenarios {
-		s := &c.Scenarios[i]
-		if s.Subject != nil {
-			continue
-		}
-		s.Subject = &subject.Subject{System: s.Target, Unverified: []string{"the programs of campaigns by earlier releases of Pestle"}}
-		s.Unrecorded = append(s.Unrecorded, measureRoles)
-		var versions []string
-		for _, r := range c.records {
-			var own subject.Subject
-			if own.AddReportedVersion(r.Version); r.Scenario != s.Name || own.Version == "" {
-				continue
-			}
-			versions = append(versions, own.Version)
-			if plan, err := scenarios.ReadPlan(rundir.Plan(filepath.Join(c.Dir, r.Dir))); err == nil { // the run may have been deleted
-				s.Subject.AddGaps(campaign.PlannedGaps(plan)...)
-			}
-		}
-		slices.Sort(versions)
-		s.Subject.Version = strings.Join(slices.Compact(versions), versionSeparator)
-	}
-}
-
-const (
-	// measureRoles is in Scenario.Unrecorded if a release without subjects ran the scenario.
-	measureRoles = "role"
-	// versionSeparator joins the versions that such a release mixed in one campaign.
-	versionSeparator = " and "
-)
 
 // drift is how the files on the gate's machine differ from those that a scenario ran with.
 type drift struct {
@@ -66,10 +30,10 @@ type drift struct {
 
 // driftOf compares a scenario of the campaign with the present files. The gate may run where
 // nothing is built or installed, so what is missing proves little, and what is installed nothing.
-func (c *Campaign) driftOf(s result.Scenario) (d drift) {
-	hash, now := fleet.Present(s, c.Settings)
-	d.edited, d.unchecked = differ(hash, c.origin.texts[s.Name]), now == nil && s.Subject != nil
-	if now == nil || s.Subject == nil {
+func (c *Campaign) driftOf(s result.Scenario, local Machine) (d drift) {
+	hash, now := local.Present(s, c.Settings)
+	d.edited, d.unchecked = differ(hash, c.origin.texts[s.Name]), now == nil && s.RecordsSubject()
+	if now == nil || !s.RecordsSubject() {
 		return d
 	}
 	if d.edited { // otherwise only the machine or the build of Pestle can have changed the settings
@@ -82,11 +46,8 @@ func (c *Campaign) driftOf(s result.Scenario) (d drift) {
 		}
 	}
 	for _, change := range now.ChangesSince(*s.Subject) {
-		ownBroker := change.Name == subject.VersionChange && now.Version == campaign.Environment().Pestle
+		ownBroker := change.Name == subject.VersionChange && now.Version == local.Environment().Pestle
 		chosenRelease := change.Name == subject.VersionChange && d.edited
-		if strings.Contains(change.Name, "file ../") { // release 0.5.0 took the project's other folders for installed
-			change.Installed = false
-		}
 		switch gone := change.Digest == ""; {
 		case ownBroker, change.Installed && !change.Modified(), isAbout(change, s.File):
 		case change.Modified() && (chosenRelease || !change.Installed), gone && !d.edited && !change.Writable:
@@ -138,7 +99,7 @@ func (g *evaluator) checkSubjects() {
 		of := filter(g.counted, func(s part) bool { return s.Target == t.Kind && s.Runs.Done > 0 })
 		if t.Version != "" {
 			g.require(of, t.At, t.Kind+" version", t.Version, "test that version, and leave the other campaigns out", func(s subject.Subject) (string, bool) {
-				return s.Release(), strings.HasPrefix(s.Version+".", t.Version+".") && !strings.Contains(s.Version, versionSeparator)
+				return s.Release(), strings.HasPrefix(s.Version+".", t.Version+".") && !strings.Contains(s.Version, result.VersionSeparator)
 			})
 		}
 		for i, s := range of {
@@ -168,12 +129,12 @@ func (g *evaluator) require(of []part, at, item, wanted, next string, has func(s
 // checkUnmixed fails if runs of different subjects would be added up. Different scenarios may
 // choose different versions and programs, but not different contents of one file.
 func (g *evaluator) checkUnmixed(s part, earlier []part) {
-	if version := s.tested().Version; strings.Contains(version, versionSeparator) {
+	if version := s.tested().Version; strings.Contains(version, result.VersionSeparator) {
 		g.warn(s.in, "%s mixes runs of %s %s.", s.in.Dir, s.Target, version)
 	}
 	for _, o := range earlier {
 		changes := g.withoutPolicy(s.tested().ChangesSince(o.tested()))
-		recorded := !slices.Contains(s.Unrecorded, measureRoles) && !slices.Contains(o.Unrecorded, measureRoles)
+		recorded := s.RecordsSubject() && o.RecordsSubject()
 		if !recorded || !s.sameAs(o) || s.originDiffers(o) != "" {
 			changes = slices.DeleteFunc(changes, func(c subject.Change) bool {
 				return !c.Modified() || c.Installed || c.Name != subject.LabelChange && filepath.Dir(s.File) != filepath.Dir(o.File)

@@ -116,7 +116,7 @@ func TestAModuleThatChangedAfterTheCampaignBlocksTheGate(t *testing.T) {
 	write("orders.yaml", "name: orders\ntarget: {kind: nats}\napplication: {command: [sh, module.sh], effects: {command: ['true']}}\n")
 	write("module.sh", "old")
 	c := natsCampaign(1, nil)
-	_, c.Scenarios[0].Subject = fleet.Present(c.Scenarios[0], nil)
+	_, c.Scenarios[0].Subject = fleet.Local{}.Present(c.Scenarios[0], nil)
 	for text, want := range map[string]int{"old": 0, "new": 3} {
 		write("module.sh", text)
 		c.drift = map[string]drift{"orders": c.driftOf(c.Scenarios[0])}

@@ -143,7 +143,7 @@ func (g *evaluator) checkExposure(t Target, of []part) {
 	for _, f := range t.Faults {
 		name := f.Kind
 		if f.Role != "" {
-			if name = result.FaultOnRole(f.Kind, f.Role); effective[name] < f.Times && g.unrecorded(ruleExposure, measureRoles, t, of) {
+			if name = result.FaultOnRole(f.Kind, f.Role); effective[name] < f.Times && g.unrecorded(ruleExposure, result.MeasureRoles, t, of) {
 				continue
 			}
 		}

@@ -52,6 +52,8 @@
 package result
 
 import (
+	"slices"
+
 	"pestle/campaign/rate"
 	"pestle/checker"
 	"pestle/reports"
@@ -170,7 +172,16 @@ type Scenario struct {
 const (
 	MeasureAcks    = "acks"
 	MeasureLatency = "latency"
+	MeasureRoles   = "role" // the faults by role; the subject is then only what the runs show of it
 )
+
+// VersionSeparator joins the versions in a subject that was derived from runs of several.
+const VersionSeparator = " and "
+
+// RecordsSubject reports whether the campaign itself has recorded what it tested.
+func (s Scenario) RecordsSubject() bool {
+	return s.Subject != nil && !slices.Contains(s.Unrecorded, MeasureRoles)
+}
 
 // Latency is one run's latency of acknowledged sends that overlapped a fault.
 type Latency struct {

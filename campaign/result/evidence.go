@@ -27,9 +27,8 @@ type Evidence struct {
 // Conclusive returns the number of runs that passed or failed.
 func (o Outcomes) Conclusive() int64 { return o.Done - o.HarnessError - o.Inconclusive }
 
-// Evidence returns what the scenario's conclusive runs showed. If an earlier release mixed
-// them with inconclusive runs and SeparateEvidence was not called, it returns only what the
-// totals prove.
+// Evidence returns what the scenario's conclusive runs showed. If the totals mix them with
+// inconclusive runs (see MixesEvidence), it returns only what the totals prove.
 func (s Scenario) Evidence() Evidence {
 	e := Evidence{Faults: []FaultCount{}}
 	switch {
@@ -69,25 +68,8 @@ func (s *summary) addEvidence(list []Scenario) {
 }
 
 // MixesEvidence reports whether a scenario has inconclusive runs, and no totals without them.
-// Earlier releases wrote such summaries.
 func (c Campaign) MixesEvidence() bool {
 	return slices.ContainsFunc(c.Scenarios, func(s Scenario) bool { return s.Runs.Inconclusive > 0 && s.Conclusive == nil })
-}
-
-// SeparateEvidence sets Scenario.Conclusive from the campaign's records. It skips a scenario
-// whose records do not add up to its run counts.
-func (c *Campaign) SeparateEvidence(records []Record) {
-	about := About{From: c.From, Seeds: c.Seeds, Reproduce: func(i int, seed uint64) string {
-		return RunCommand(c.Scenarios[i].File, c.Scenarios[i].World, seed, c.Settings)
-	}}
-	for _, s := range c.Scenarios {
-		about.Scenarios = append(about.Scenarios, Asked{Name: s.Name, World: s.World})
-	}
-	for i, derived := range Summarize(about, records).Scenarios {
-		if derived.Runs == c.Scenarios[i].Runs {
-			c.Scenarios[i].Conclusive = derived.Conclusive
-		}
-	}
 }
 
 // EvidenceOf returns what some conclusive runs of a scenario showed.

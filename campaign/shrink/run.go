@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"pestle/campaign"
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/compose"
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/format"
 	"pestle/internal/platform"
-	"pestle/internal/rundir"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/page"
@@ -111,7 +111,7 @@ func Run(ctx context.Context, o RunOptions) (Shrunk, error) {
 
 // open reads the failing run, and checks that the result can be saved.
 func (o RunOptions) open() (run failedRun, err error) {
-	run.plan, err = scenarios.ReadPlan(rundir.Plan(o.Run))
+	run.plan, err = stored.ReadPlan(o.Run)
 	if err != nil {
 		return run, fmt.Errorf("shrink %s: %w", o.Run, err)
 	}
@@ -121,7 +121,7 @@ func (o RunOptions) open() (run failedRun, err error) {
 	if run.plan.Standard != nil {
 		return run, fmt.Errorf("%w: standard faults are not shrunk; %s repeats the failing one alone", errors.ErrUnsupported, page.ReplayCommand(o.Run))
 	}
-	run.recorded, err = reports.ReadVerdict(o.Run)
+	run.recorded, err = stored.ReadVerdict(o.Run)
 	if err != nil {
 		return run, fmt.Errorf("shrink %s: %w", o.Run, err)
 	}
@@ -132,7 +132,7 @@ func (o RunOptions) open() (run failedRun, err error) {
 	if len(held) > 0 {
 		return run, fmt.Errorf("run directory %s: %w; name another with --out, or remove it", o.Out, campaign.ErrInUse)
 	}
-	run.lineage = campaign.LineageOf(o.Run, run.recorded)
+	run.lineage = campaign.LineageOf(run.recorded)
 	run.lineage.Shrunk = true
 	return run, nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/shrink"
+	"pestle/campaign/stored"
 	"pestle/internal/testsize"
 	"pestle/reports"
 	"pestle/scenarios"
@@ -91,7 +92,7 @@ func TestShrinkARunDirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	verdict, err := reports.ReadVerdict(out)
+	verdict, err := stored.ReadVerdict(out)
 	if err != nil || verdict.Status != reports.Failed || verdict.TraceHash != small.TraceHash || verdict.Noise != small.Noise || verdict.Command != "pestle replay "+out {
 		t.Errorf("%v: status %s, trace %s, noise %d, %s; want fail, %s, %d", err, verdict.Status, verdict.TraceHash, verdict.Noise, verdict.Command, small.TraceHash, small.Noise)
 	}
@@ -122,7 +123,7 @@ func TestShrinkARunDirectory(t *testing.T) {
 		t.Errorf("the last that was told is %+v; in the end %d runs, %+v", last, small.Runs, small.After)
 	}
 	for i, other := range small.Report.Others {
-		kept, err := reports.ReadVerdict(filepath.Join(out, other.Dir))
+		kept, err := stored.ReadVerdict(filepath.Join(out, other.Dir))
 		if err != nil || kept.Status != reports.Failed {
 			t.Errorf("another failure, %v, in %s: status %s, error %v", small.Others[i].Fingerprint, other.Dir, kept.Status, err)
 		}

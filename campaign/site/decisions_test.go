@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"pestle/campaign/archive"
-	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/reports"
 	"pestle/reports/page/pagetest"
 )
@@ -60,8 +60,8 @@ func TestDecisionsAreLinked(t *testing.T) {
 
 func TestTheChartDrawsOnlyRunsThatDidNotPass(t *testing.T) {
 	folder := t.TempDir()
-	write(t, filepath.Join(folder, "a", fleet.ResultsName), identity+ran(t, 1, true)+strings.Replace(ran(t, 2, false), `"pass"`, `"inconclusive"`, 1)+ran(t, 3, false)+ran(t, 4, false))
-	write(t, filepath.Join(folder, "b", fleet.ResultsName), identity+ran(t, 5, false))
+	write(t, filepath.Join(folder, "a", stored.ResultsName), identity+ran(t, 1, true)+strings.Replace(ran(t, 2, false), `"pass"`, `"inconclusive"`, 1)+ran(t, 3, false)+ran(t, 4, false))
+	write(t, filepath.Join(folder, "b", stored.ResultsName), identity+ran(t, 5, false))
 	got := ""
 	for _, e := range pagetest.Parse(t, []byte(fetch(t, open(t, folder, "").URL, http.StatusOK))) {
 		if class := e.Attrs["class"]; e.Name == "rect" && class != "hover" && class != "base" {
@@ -76,7 +76,7 @@ func TestTheChartDrawsOnlyRunsThatDidNotPass(t *testing.T) {
 func TestAStoppedCampaignIsNoPass(t *testing.T) {
 	folder := t.TempDir()
 	dir := filepath.Join(folder, "night")
-	write(t, filepath.Join(dir, fleet.ResultsName), identity)
+	write(t, filepath.Join(dir, stored.ResultsName), identity)
 	write(t, filepath.Join(dir, reports.ReportName), "the report")
 	if err := result.Write(dir, result.Campaign{Schema: result.Schema, Status: reports.HarnessError, Error: "not installed"}); err != nil {
 		t.Fatal(err)

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"pestle/campaign/archive"
-	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/internal/format"
 	"pestle/reports"
 	"pestle/reports/page"
@@ -124,7 +124,7 @@ func (s *Site) front(w http.ResponseWriter) {
 	now := time.Now()
 	for _, e := range entries {
 		dir := filepath.Join(s.folder, e.Name())
-		switch info, err := os.Stat(filepath.Join(dir, fleet.ResultsName)); {
+		switch info, err := os.Stat(filepath.Join(dir, stored.ResultsName)); {
 		case !e.IsDir():
 		case err == nil:
 			v.campaign(dir, info.ModTime(), now)
@@ -169,8 +169,8 @@ func (v *front) addError(err error) {
 
 // stateOf returns running, interrupted or done. A campaign that does not run is unfinished until
 // its report is at least as new as its records, which last changed at the given time.
-func stateOf(dir string, changed time.Time, status fleet.Status, now time.Time) string {
-	if fleet.IsRunning(dir) {
+func stateOf(dir string, changed time.Time, status stored.Status, now time.Time) string {
+	if stored.IsRunning(dir) {
 		return "running"
 	}
 	report, err := os.Stat(filepath.Join(dir, reports.ReportName))
@@ -199,12 +199,12 @@ func roughly(d time.Duration) string {
 
 // campaign adds the campaign in dir to the page.
 func (v *front) campaign(dir string, changed, now time.Time) {
-	id, records, err := fleet.Records(dir)
+	id, records, err := stored.Records(dir)
 	if err != nil {
 		v.addError(err)
 		return
 	}
-	status := fleet.ReadStatus(dir)
+	status := stored.ReadStatus(dir)
 	c := &campaign{Dir: filepath.Base(dir), State: stateOf(dir, changed, status, now), at: changed, When: when(changed)}
 	c.Total, c.Doing = status.Total, status.Doing
 	if left := status.Left - now.Sub(status.At); status.Doing == "" && left > 0 {
@@ -259,7 +259,7 @@ func (v *front) campaign(dir string, changed, now time.Time) {
 }
 
 // runCommand is the command that repeats one run of a campaign.
-func runCommand(id *fleet.Identity, r *result.Record) string {
+func runCommand(id *stored.Identity, r *result.Record) string {
 	file, world := r.Scenario, ""
 	for _, s := range id.Scenarios {
 		if s.Name == r.Scenario {
@@ -270,7 +270,7 @@ func runCommand(id *fleet.Identity, r *result.Record) string {
 }
 
 func (v *front) run(dir string) {
-	verdict, err := reports.ReadVerdict(dir)
+	verdict, err := stored.ReadVerdict(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return // not a run directory, or the run has not finished
 	}

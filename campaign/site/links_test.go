@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/campaign/fleet"
+	"pestle/campaign/stored"
 	"pestle/reports"
 )
 
@@ -18,7 +18,7 @@ func TestLinksAndCommandsSurviveUnusualNames(t *testing.T) {
 	dir := filepath.Join(folder, "c $(echo hi) <b>|`x`#?%41")
 	long := strings.Repeat("x", 700)
 	named := strings.Replace(identity, `"text":"00"`, `"text":"00","file":"-my  `+long+`.yaml"`, 1)
-	write(t, filepath.Join(dir, fleet.ResultsName), named+ran(t, 1, true))
+	write(t, filepath.Join(dir, stored.ResultsName), named+ran(t, 1, true))
 	write(t, filepath.Join(dir, reports.ReportName), "the report")
 	server := open(t, folder, "")
 	body := func(path string) string {

@@ -10,19 +10,19 @@ import (
 	"testing"
 	"time"
 
-	"pestle/campaign/fleet"
+	"pestle/campaign/stored"
 	"pestle/reports/page/pagetest"
 )
 
 func TestACampaignRunsForAsLongAsItHoldsItsLock(t *testing.T) {
 	folder := t.TempDir()
-	records := filepath.Join(folder, "tonight", fleet.ResultsName)
+	records := filepath.Join(folder, "tonight", stored.ResultsName)
 	write(t, records, identity+ran(t, 1, false))
 	longAgo := time.Now().Add(-time.Hour)
 	if err := os.Chtimes(records, longAgo, longAgo); err != nil {
 		t.Fatal(err)
 	}
-	status, err := json.Marshal(fleet.Status{At: longAgo, Total: 9, Left: 150 * time.Minute})
+	status, err := json.Marshal(stored.Status{At: longAgo, Total: 9, Left: 150 * time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}

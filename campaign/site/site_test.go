@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"pestle/campaign/fleet"
 	"pestle/campaign/result"
 	"pestle/campaign/site"
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/reports"
 	"pestle/reports/page/pagetest"
@@ -78,7 +78,7 @@ func TestAGrowingCampaign(t *testing.T) {
 // followCampaign checks the page that load returns at each stage of a campaign.
 func followCampaign(t *testing.T, load func(url string) string) {
 	folder := t.TempDir()
-	records := filepath.Join(folder, "tonight", fleet.ResultsName)
+	records := filepath.Join(folder, "tonight", stored.ResultsName)
 	server := open(t, folder, "")
 	write(t, records, identity+ran(t, 1, false))
 	has := func(wants ...string) {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/internal/testport"
 	"pestle/internal/testsize"
@@ -133,7 +134,7 @@ func TestTheTestTemplate(t *testing.T) {
 	l.startBroker()
 	l.run("eventually_drained")
 	l.run("finally_verdict")
-	v, err := reports.ReadVerdict(l.state())
+	v, err := stored.ReadVerdict(l.state())
 	if err != nil || v.Status != reports.Passed || v.Totals.Acked == 0 {
 		t.Errorf("verdict %s (%s), %v, of %d acked messages; want a pass", v.Status, v.Reason, err, v.Totals.Acked)
 	}
@@ -154,7 +155,7 @@ func TestTheTestTemplateNeedsARestart(t *testing.T) {
 	for _, name := range []string{"first_topic", "parallel_driver_produce", "finally_verdict"} {
 		l.run(name)
 	}
-	v, err := reports.ReadVerdict(l.state())
+	v, err := stored.ReadVerdict(l.state())
 	if err != nil || v.Status != reports.Inconclusive || !strings.Contains(v.Reason, "no restart of a broker was seen") {
 		t.Errorf("verdict %s (%s), %v; want it inconclusive for lack of a restart", v.Status, v.Reason, err)
 	}

@@ -19,6 +19,7 @@ import (
 	"pestle/campaign/archive"
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/internal/cli"
 	"pestle/internal/format"
 	"pestle/internal/platform"
@@ -248,7 +249,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 		},
 	})
 	show.Done()
-	if errors.Is(err, fleet.ErrInUse) || errors.Is(err, fleet.ErrScenarios) {
+	if errors.Is(err, stored.ErrInUse) || errors.Is(err, fleet.ErrScenarios) {
 		return c, err
 	}
 	if err != nil {

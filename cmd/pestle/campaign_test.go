@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"pestle/campaign/fleet"
+	"pestle/campaign/stored"
 	"pestle/internal/testsize"
-	"pestle/reports"
 )
 
 // An interrupted campaign of real processes stops all its children before it exits, and
@@ -39,7 +39,7 @@ func TestInterruptedCampaignLeavesNoProcess(t *testing.T) {
 	if left := mentioning(t, dir); len(left) > 0 {
 		t.Errorf("processes %v are left", left)
 	}
-	if v, err := reports.ReadVerdict(filepath.Join(dir, "runs", "first-light-1")); err != nil || !v.Partial {
+	if v, err := stored.ReadVerdict(filepath.Join(dir, "runs", "first-light-1")); err != nil || !v.Partial {
 		t.Errorf("the run was not ended in order: partial %v, error %v", v.Partial, err)
 	}
 	if !strings.Contains(told.String(), "resume     pestle campaign ") {

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"pestle/campaign/archive"
-	"pestle/campaign/fleet"
 	"pestle/campaign/gate"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 )
 
 // isHistoryFile reports whether path is the history database, which every campaign writes
@@ -36,7 +36,7 @@ func campaignDirs(args []string) ([]string, error) {
 // campaign. Such a directory has no campaign files, and either is the --out directory or
 // contains a gate.json. A glob can match it when the gate runs a second time.
 func isDecisionDir(dir, out string) bool {
-	return (isSameFile(dir, out) || hasFile(dir, gate.DecisionName)) && !hasFile(dir, result.Name) && !hasFile(dir, fleet.ResultsName)
+	return (isSameFile(dir, out) || hasFile(dir, gate.DecisionName)) && !hasFile(dir, result.Name) && !hasFile(dir, stored.ResultsName)
 }
 
 // isSameFile reports whether two paths lead to one existing file or directory.

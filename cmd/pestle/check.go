@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/campaign"
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/internal/document"
 	"pestle/internal/format"
@@ -98,7 +99,7 @@ func checkPath(cmd *cobra.Command, path string, f outputFlags) error {
 // because Pestle wrote it.
 func badInput(path string, problem error) *exitError {
 	text := format.Printable(problem.Error())
-	if campaign.IsRunDir(path) {
+	if stored.IsRunDir(path) {
 		return &exitError{Code: exitHarness, Err: errors.New("the run directory has a damaged or missing file: " + text)}
 	}
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {

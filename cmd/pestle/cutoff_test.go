@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"pestle/campaign"
-	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/internal/testsize"
 	"pestle/reports"
 )
@@ -83,7 +83,7 @@ func (c *cutter) cutOff(line, out string, signal syscall.Signal) {
 func (c *cutter) checkGate(dirs ...string) {
 	want := exitViolation
 	for _, dir := range dirs {
-		if _, err := fleet.ReadIdentity(filepath.Join(c.dir, dir)); err != nil { // it was killed before it became a campaign
+		if _, err := stored.ReadIdentity(filepath.Join(c.dir, dir)); err != nil { // it was killed before it became a campaign
 			want = exitUsage
 		}
 		runs, _ := filepath.Glob(filepath.Join(c.dir, dir, "runs", "*"))
@@ -100,7 +100,7 @@ func (c *cutter) checkGate(dirs ...string) {
 
 // checkListed requires that a campaign has a record of every run that it started.
 func (c *cutter) checkListed(dir string) {
-	_, records, err := fleet.AllRecords(filepath.Join(c.dir, dir))
+	_, records, err := stored.AllRecords(filepath.Join(c.dir, dir))
 	if err != nil {
 		c.Fatal(err)
 	}

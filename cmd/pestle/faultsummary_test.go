@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"pestle/campaign"
+	"pestle/campaign/stored"
 	"pestle/faults"
 	"pestle/reports"
 	"pestle/scenarios"
@@ -41,7 +42,7 @@ func TestAPassSaysThatMostFaultsWereMissed(t *testing.T) {
 	}
 	wantAll(t, "the page", fileText(t, "run/report.html"), headline, `class="warning"`)
 
-	verdict, err := reports.ReadVerdict("run")
+	verdict, err := stored.ReadVerdict("run")
 	if err != nil {
 		t.Fatal(err)
 	}

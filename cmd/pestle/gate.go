@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/campaign/archive"
+	"pestle/campaign/fleet"
 	"pestle/campaign/gate"
 	"pestle/reports"
 )
@@ -90,7 +91,7 @@ Exit codes: 0 green, 1 red, 2 a harness error, 3 not enough evidence,
 func decide(cmd *cobra.Command, p gate.Policy, dirs []string, out string, asJSON bool) error {
 	var campaigns []gate.Campaign
 	for _, dir := range dirs {
-		c, err := gate.Read(dir)
+		c, err := gate.Read(dir, fleet.Local{})
 		if err != nil {
 			return err
 		}

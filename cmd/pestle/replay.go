@@ -16,6 +16,7 @@ import (
 	"pestle/campaign"
 	"pestle/campaign/rate"
 	"pestle/campaign/shrink"
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
@@ -138,11 +139,11 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	if err := checkRunDir(run); err != nil {
 		return err
 	}
-	plan, err := scenarios.ReadPlan(rundir.Plan(run))
+	plan, err := stored.ReadPlan(run)
 	if err != nil {
 		return err
 	}
-	recorded, err := reports.ReadVerdict(run)
+	recorded, err := stored.ReadVerdict(run)
 	if errors.Is(err, fs.ErrNotExist) {
 		// There is no verdict, so the run is in progress or was killed. It cannot be a simulated
 		// one: those are saved only once they have a verdict.
@@ -170,7 +171,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		o.Command = "" // only the new run's directory has its world and its scheduler seed
 	}
 	if recorded.Command != "" { // a run without a verdict has no record of its --set overrides
-		o.Lineage = campaign.LineageOf(run, recorded)
+		o.Lineage = campaign.LineageOf(recorded)
 	}
 	f.current = f.current || f.only != "" && recorded.VM != nil
 	if err := cmp.Or(f.checkOnly(plan), f.checkEmulated(run, recorded)); err != nil {
@@ -189,10 +190,6 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	}
 	if f.only != "" && plan.Standard != nil { // the saved run may have had a single fault itself
 		plan.Standard.Only = f.only
-	}
-	if plan.Standard != nil && plan.Standard.Edition < scenarios.Edition {
-		fmt.Fprintln(cmd.ErrOrStderr(), "note: an older release wrote this run. The replay has today's standard faults, whose order and waits may differ.")
-		plan.Standard.Edition = scenarios.Edition
 	}
 	if f.realTime && recorded.VM == nil {
 		plan = plan.WithTime(scenarios.TimeReal)
@@ -241,6 +238,9 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 			options.Notes, mismatch = compareEmulated(summaryOut(cmd, f.json), run, recorded, result, f.current)
 		case f.only == "": // a part of the plan has another trace
 			options.Notes, mismatch = compareTraces(recorded, result.Run)
+		}
+		if recorded.VM == nil {
+			options.Notes = append(noteOtherBuild(recorded, result.Run), options.Notes...)
 		}
 		if err := printResult(cmd, result, f.json, options); err != nil {
 			return err
@@ -378,11 +378,18 @@ func compareTraces(recorded reports.VerdictFile, replayed reports.Run) (notes []
 	default:
 		trace = fmt.Sprintf("the trace hash differs from the recorded %s (recorded status: %s)", recorded.TraceHash, recorded.Status)
 	}
-	return []string{
-		fmt.Sprintf("The run was recorded by another build of Pestle, so it was replayed from its plan. Recorded by %s; this is %s.",
-			buildName(was), buildName(now)),
-		format.UpperFirst(trace) + ".",
-	}, nil
+	return []string{format.UpperFirst(trace) + "."}, nil
+}
+
+// noteOtherBuild says that a run was replayed with today's code, if another build has recorded it.
+func noteOtherBuild(recorded reports.VerdictFile, replayed reports.Run) []string {
+	was, now := recorded.Environment, replayed.Environment
+	isUnknown := was.Pestle == "" // the run has no verdict
+	if isUnknown || was.Build != "" && was.Build == now.Build {
+		return nil
+	}
+	return []string{fmt.Sprintf("The run was recorded by another build of Pestle, so it was replayed from its plan. Recorded by %s; this is %s.",
+		buildName(was), buildName(now))}
 }
 
 func buildName(e reports.Environment) string {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/campaign/stored"
 	"pestle/internal/cli"
 	"pestle/reports"
 )
@@ -53,7 +54,7 @@ func outputOf(t *testing.T, want int, args ...string) string {
 
 func TestReplayComparesTracesOnlyWithinOneBuild(t *testing.T) {
 	runShort(t)
-	recorded, err := reports.ReadVerdict("run")
+	recorded, err := stored.ReadVerdict("run")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/campaign"
+	"pestle/campaign/stored"
 	"pestle/internal/worlds"
 	"pestle/reports"
 )
@@ -60,7 +61,7 @@ func openSaved(dir string) (campaign.Saved, error) {
 	if err := checkRunDir(dir); err != nil {
 		return campaign.Saved{}, err
 	}
-	if !campaign.IsRunDir(dir) {
+	if !stored.IsRunDir(dir) {
 		return campaign.Saved{}, fmt.Errorf("%s is not the directory of a run; name a directory that pestle run printed, such as runs/first-light-7", dir)
 	}
 	saved, err := campaign.OpenSaved(dir)

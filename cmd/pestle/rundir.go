@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"pestle/campaign/fleet"
+	"pestle/campaign/stored"
 	"pestle/internal/rundir"
 )
 
@@ -18,7 +18,7 @@ func checkRunDir(path string) error {
 		return nil
 	case !info.IsDir():
 		return fmt.Errorf("%s is a file, not a run: name the directory that contains the run's %s", path, rundir.PlanName)
-	case hasFile(path, fleet.ResultsName):
+	case hasFile(path, stored.ResultsName):
 		return fmt.Errorf("%s is a campaign, not a run: name one of the runs that it kept, in %s", path, filepath.Join(path, "runs"))
 	}
 	return nil

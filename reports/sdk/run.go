@@ -90,7 +90,7 @@ func property(declare func(Assertion), hit func(Assertion, bool, any), p checker
 	declare(a)
 	switch p.Status {
 	case checker.Pass:
-		hit(a, true, map[string]any{"exposure": p.Exposure})
+		hit(a, true, map[string]any{"counters": p.Counters})
 	case checker.Fail:
 		for _, v := range p.Violations {
 			hit(a, false, map[string]any{"violation": v, "violations_total": p.Total})
@@ -98,7 +98,7 @@ func property(declare func(Assertion), hit func(Assertion, bool, any), p checker
 	}
 	enough := Assertion{Message: p.Slug + ": enough was tested", Kind: Sometimes, File: file}
 	declare(enough)
-	hit(enough, p.Status != checker.Inconclusive, map[string]any{"exposure": p.Exposure, "missing": p.Reason})
+	hit(enough, p.Status != checker.Inconclusive, map[string]any{"counters": p.Counters, "missing": p.Reason})
 }
 
 // faults adds two kinds of assertions: that each planned fault kind took effect, and that

@@ -125,7 +125,7 @@ func TestARun(t *testing.T) {
 	file := reports.VerdictFile{
 		World: "sim", Faults: map[string]int64{"kill": 2},
 		Properties: []checker.Property{
-			{Slug: checker.NoDataCorruption, Required: true, Status: checker.Pass, Exposure: checker.Exposure{"messages checked": 5}},
+			{Slug: checker.NoDataCorruption, Required: true, Status: checker.Pass, Counters: map[string]int64{"messages-checked": 5}},
 			{Slug: checker.NoDataLoss, Required: true, Status: checker.Fail, Total: 70, Violations: []checker.Violation{{ID: "producer-1-1"}, {ID: "producer-1-2"}}},
 			{Slug: checker.ConsumerProgress, Required: true, Status: checker.Inconclusive, Reason: "no quiet window"},
 			{Slug: checker.FlowControl, Status: checker.Pass},

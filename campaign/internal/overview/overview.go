@@ -10,6 +10,7 @@ import (
 
 	"pestle/campaign/rate"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/internal/format"
 	"pestle/reports"
 	"pestle/reports/page"
@@ -100,14 +101,14 @@ type reasons struct {
 }
 
 // diagnoses returns the diagnosis of the first run of each finding, by run directory. Only a kept
-// run of a real broker has one. The campaigns of earlier releases do not store it themselves.
+// run of a real broker has one.
 func diagnoses(dir string, c result.Campaign) map[string]string {
 	found := map[string]string{}
 	for _, f := range c.Findings[:min(len(c.Findings), maxFindings)] {
 		if f.First.Dir == "" {
 			continue
 		}
-		if verdict, err := reports.ReadVerdict(filepath.Join(dir, f.First.Dir)); err == nil {
+		if verdict, err := stored.ReadVerdict(filepath.Join(dir, f.First.Dir)); err == nil {
 			found[f.First.Dir] = verdict.Diagnosis
 		}
 	}

@@ -14,8 +14,9 @@ import (
 
 // Cause is one way in which a release reports that a property is violated.
 type Cause struct {
-	Property, Cause string
-	Fingerprint     string
+	Property, Cause  string
+	Code, FaultClass string `json:",omitempty"`
+	Fingerprint      string
 	// A checker.Config and a history that trigger the cause. Both are absent if no checker
 	// test triggers it. That is true of most invariant violations, whose cause is simply
 	// the invariant's name.

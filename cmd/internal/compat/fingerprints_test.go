@@ -82,13 +82,17 @@ func (r *release) checkWaivers(t *testing.T, dir string, causes []Cause) {
 // violationNow runs the current checker on the history that was recorded for a violation
 // cause, and returns the violation that it finds.
 func (r *release) violationNow(t *testing.T, c Cause) result.Violation {
-	recorded := result.Violation{Property: c.Property, Cause: c.Cause}
+	recorded := result.Violation{Property: c.Property, Cause: c.Cause, Code: c.Code, FaultClass: c.FaultClass}
 	if c.Events == nil {
 		return recorded
 	}
 	check := checker.New(decode[checker.Config](t, c.Config))
 	for _, e := range decode[[]history.Event](t, c.Events) {
-		if err := check.Observe(&e); err != nil {
+		e, err := history.ParseLine(history.AppendLine(nil, e)) // as from a stored history
+		if err == nil {
+			err = check.Observe(&e)
+		}
+		if err != nil {
 			r.broken("cause "+c.Fingerprint, "%s: its history is refused: %v", c, err)
 			return recorded
 		}
@@ -108,7 +112,7 @@ func (r *release) violationNow(t *testing.T, c Cause) result.Violation {
 		return recorded
 	}
 	// A history may show several causes of one property.
-	successor := checker.IdentifyCause(c.Property, "", c.Cause)
-	i := slices.IndexFunc(found, func(v result.Violation) bool { return v.Code == successor.Code })
+	successor := checker.IdentifyCause(c.Property, c.Code, c.Cause)
+	i := slices.IndexFunc(found, func(v result.Violation) bool { return v.Code == successor.Code && v.FaultClass == c.FaultClass })
 	return found[max(i, 0)]
 }

@@ -37,8 +37,9 @@ var recordedRuns = []struct {
 	{"run episodes.yaml --world sim --set target.durability=memory --out sim-episodes-fail", fail},
 	{"shrink sim-episodes-fail --out sim-shrunk", pass},
 	{"run episodes.yaml --world process --out process-episodes-pass", pass},
-	{"run episodes.yaml --world process --set target.durability=memory --out process-episodes-fail", fail},
-	{"shrink process-episodes-fail --out " + shrunkRun, pass},
+	// The broker's flag keeps pestle shrink from moving the search into the simulator.
+	{"run episodes.yaml --world process --set target.durability=memory --set target.flags=[--max-rdy-count=2400] --out process-episodes-fail", fail},
+	{"shrink process-episodes-fail --within 1m --out " + shrunkRun, pass},
 }
 
 // shrunkRun is what pestle shrink made of a run of episodes with real processes.
@@ -175,7 +176,7 @@ func recordCauses(p Program, scratch string, out recording) error {
 	}
 	var violations []any
 	for _, c := range causes {
-		violations = append(violations, map[string]string{"property": c.Property, "cause": c.Cause})
+		violations = append(violations, map[string]string{"property": c.Property, "cause": c.Cause, "code": c.Code, "fault_class": c.FaultClass})
 	}
 	fingerprints, err := campaignOf(p, filepath.Join(scratch, "stored"), "every-cause/release", violations)
 	if err != nil {

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"pestle/campaign"
-	"pestle/campaign/fleet"
 	"pestle/campaign/rate"
 	"pestle/campaign/result"
+	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/internal/worlds"
@@ -75,7 +75,7 @@ func versionOf(run reports.Run) string {
 }
 
 func isCampaign(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, fleet.ResultsName))
+	_, err := os.Stat(filepath.Join(dir, stored.ResultsName))
 	return err == nil
 }
 
@@ -91,7 +91,7 @@ func openFinding(dir, fingerprint string) (f finding, err error) {
 		if dir, fingerprint, err = f.chooseRun(fingerprint); err != nil {
 			return f, err
 		}
-	case !campaign.IsRunDir(dir):
+	case !stored.IsRunDir(dir):
 		return f, notADirectory(dir)
 	}
 	if f.Saved, err = campaign.OpenSaved(dir); err != nil {
@@ -138,7 +138,7 @@ func orNone(list []string) string {
 // chooseRun returns the directory of a run that shows a finding of the campaign, and that
 // finding's fingerprint.
 func (f *finding) chooseRun(fingerprint string) (dir, chosen string, err error) {
-	c, err := fleet.Read(f.campaign)
+	c, err := stored.Read(f.campaign)
 	if err != nil {
 		return "", "", err
 	}
@@ -157,7 +157,7 @@ func (f *finding) chooseRun(fingerprint string) (dir, chosen string, err error) 
 		return "", "", fmt.Errorf("the campaign in %s has no finding %s; it has: %s", f.campaign, fingerprint, orNone(f.others))
 	}
 	for _, example := range []result.Example{found.First, found.Shortest} {
-		if dir = filepath.Join(f.campaign, example.Dir); example.Dir != "" && filepath.IsLocal(example.Dir) && campaign.IsRunDir(dir) {
+		if dir = filepath.Join(f.campaign, example.Dir); example.Dir != "" && filepath.IsLocal(example.Dir) && stored.IsRunDir(dir) {
 			return dir, found.Fingerprint, nil
 		}
 	}
@@ -207,25 +207,25 @@ var errNotCounted = errors.New("a campaign counts only violations, and this find
 func (f finding) sample(dir string) (*Sample, error) {
 	s := &Sample{Versions: []string{}, Settings: []string{}, Rate: rate.Of(0, 0)}
 	if !isCampaign(dir) {
-		if !campaign.IsRunDir(dir) {
+		if !stored.IsRunDir(dir) {
 			return nil, notADirectory(dir)
 		}
 		run, err := campaign.OpenSaved(dir)
 		if err != nil {
 			return nil, err
 		}
-		s.Scenario, s.Settings = run.Run.Scenario, append(s.Settings, campaign.LineageOf(dir, run.File).Settings...)
+		s.Scenario, s.Settings = run.Run.Scenario, append(s.Settings, campaign.LineageOf(run.File).Settings...)
 		s.add(run.Outcome, versionOf(run.Run), f.shownBy(run))
 		return s, nil
 	}
 	if !f.violated() {
 		return nil, errNotCounted
 	}
-	c, err := fleet.Read(dir)
+	c, err := stored.Read(dir)
 	if err != nil {
 		return nil, err
 	}
-	_, records, err := fleet.Records(dir)
+	_, records, err := stored.Records(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -249,7 +249,7 @@ func (f finding) scenario(named string, settings []string) (name string, source 
 	candidates := []string{named}
 	if named == "" {
 		candidates = []string{campaign.ScenarioIn(f.File.Command), f.Run.Scenario, "targets/" + f.Run.Scenario, f.Run.Scenario + ".yaml"}
-		if c, err := fleet.Read(f.campaign); f.campaign != "" && err == nil {
+		if c, err := stored.Read(f.campaign); f.campaign != "" && err == nil {
 			for _, s := range c.Scenarios {
 				candidates = append(candidates, s.File)
 			}

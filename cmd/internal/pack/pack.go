@@ -114,7 +114,7 @@ func Write(o Options) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	p := &packer{finding: f, settings: campaign.LineageOf(f.Dir, f.File).Settings, files: map[string][]byte{}}
+	p := &packer{finding: f, settings: campaign.LineageOf(f.File).Settings, files: map[string][]byte{}}
 	p.name = unsafeInName.ReplaceAllString(fmt.Sprintf("finding-%.60s-%d", f.Run.Scenario, f.Run.Seed), "-")
 	p.Result = Result{
 		Archive: cmp.Or(o.Out, p.name+".tar.gz"), Run: f.Dir, Property: f.cause.Property, Fingerprint: f.cause.Fingerprint,

@@ -1,5 +1,4 @@
 name: compat-episodes
-worlds: [sim, process]
 target: {kind: pestle}
 workload:
   producers: {count: 1, rate: 20/s}

@@ -42,7 +42,7 @@ func (c *Checker) Verdict() Verdict {
 				continue
 			}
 			compatShortest[key] = len(c.compatEvents)
-			text, err := json.Marshal(map[string]any{"Property": p.Slug, "Cause": violation.Cause, "Config": c.cfg, "Events": c.compatEvents})
+			text, err := json.Marshal(map[string]any{"Property": p.Slug, "Cause": violation.Cause, "Code": violation.Code, "FaultClass": violation.FaultClass, "Config": c.cfg, "Events": c.compatEvents})
 			if err == nil {
 				err = os.WriteFile(filepath.Join(os.Getenv("COMPAT_CAUSES"), fmt.Sprintf("%x.json", sha256.Sum256([]byte(key)))), text, 0o644)
 			}

@@ -1,4 +1,4 @@
-package fleet
+package stored
 
 import (
 	"cmp"
@@ -23,21 +23,21 @@ func ReadUnfinished(dir string) (result.Campaign, error) {
 	if err != nil {
 		return result.Campaign{}, err
 	}
-	results := ledgerOf(lines)
+	results := LedgerOf(lines)
 	started := slices.Clone(lines)
-	attempts := results.attempts
+	attempts := results.Attempts
 	running := IsRunning(dir)
-	for _, at := range openRuns(dir, *id, lines) {
-		if slices.ContainsFunc(lines, func(r result.Record) bool { return runOf(r) == at }) {
+	for _, at := range OpenRuns(dir, *id, lines) {
+		if slices.ContainsFunc(lines, func(r result.Record) bool { return RunOf(r) == at }) {
 			continue
 		}
-		r := result.Record{Scenario: at.scenario, Seed: at.seed, Outcome: reports.Inconclusive, CutOff: result.CutByKill}
+		r := result.Record{Scenario: at.Scenario, Seed: at.Seed, Outcome: reports.Inconclusive, CutOff: result.CutByKill}
 		started = append(started, r)
 		if !running {
 			attempts = append(attempts, r.Attempt())
 		}
 	}
-	c := result.Summarize(id.With(results.records).about(dir, started), results.records)
+	c := result.Summarize(id.With(results.Records).about(dir, started), results.Records)
 	c.Attempts = attempts
 	return c, nil
 }

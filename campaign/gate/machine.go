@@ -1,0 +1,23 @@
+package gate
+
+import (
+	"pestle/campaign/result"
+	"pestle/checker"
+	"pestle/reports"
+	"pestle/reports/subject"
+)
+
+// Machine answers what the gate cannot read from a campaign's files, because the answer takes the
+// adapters of the brokers, or Docker. fleet.Local implements it.
+type Machine interface {
+	// Environment describes the running build of Pestle.
+	Environment() reports.Environment
+	// Present returns the hash of a scenario's file, and what the scenario would test now. Both are
+	// empty if this machine has no such scenario.
+	Present(s result.Scenario, settings []string) (hash string, now *subject.Subject)
+	// UnrecordedFailures returns the runs in a campaign's directory that fail, although the campaign
+	// has no such result.
+	UnrecordedFailures(dir string) []result.Record
+	// Explain returns a finished run with the explanations of its stored verdict.
+	Explain(dir string) (reports.Run, checker.Verdict, error)
+}
