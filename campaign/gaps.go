@@ -39,8 +39,6 @@ func LikelyGaps(plan scenarios.Plan, world string) (gaps []subject.Gap) {
 // under test supports.
 func someFaults(plan scenarios.Plan) string {
 	switch {
-	case plan.Target.Address != "":
-		return "faults: hazards, and list the broker under target.running instead of target.address"
 	case plan.Workload.Application != nil && plan.Workload.Application.Builtin == "":
 		return "faults: standard"
 	}

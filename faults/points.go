@@ -7,11 +7,6 @@ type Point struct {
 	When string // one sentence on when the broker passes the point
 	Step bool   // the point is a step of an operation on a queue, such as a seek or a redrive
 
-	// Recovery is true for a code location that the broker passes only during startup.
-	//
-	// Deprecated: Faults treat such a point like any other. Its name begins with
-	// "recovery-".
-	Recovery bool
 }
 
 // Points returns all places in the broker's code that can trigger a fault, under the names
@@ -33,8 +28,8 @@ func Points() []Point {
 		{Name: "file-recycled", When: "a journal file that is no longer needed is reused as the next file"},
 		{Name: "body-moved", When: "compaction copies a message from the oldest journal file to the end of the journal"},
 		{Name: "checkpoint-written", When: "a checkpoint of the state is written to the journal"},
-		{Name: "recovery-torn-tail", When: "recovery finds and discards an incomplete write at the end of the journal", Recovery: true},
-		{Name: "recovery-rewrite", When: "recovery rewrites the records after the last journal offset known to be durable", Recovery: true},
+		{Name: "recovery-torn-tail", When: "recovery finds and discards an incomplete write at the end of the journal"},
+		{Name: "recovery-rewrite", When: "recovery rewrites the records after the last journal offset known to be durable"},
 		{Name: "read-back", When: "a message body is read back from the journal"},
 		{Name: "page-read", When: "a page of the message index is read from the journal"},
 		{Name: "publish-refused-full", When: "a publish is refused because the disk is full"},

@@ -3,7 +3,6 @@
 package scenarios
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 
@@ -16,12 +15,10 @@ import (
 // bind builds a Scenario from the validated values of a scenario file. system is the content
 // of the file that target.file names, or nil.
 func bind(v form.Values, system *target.Description) Scenario {
-	baseline := cmp.Or(v.Text("baseline"), v.Text("control"))
 	s := Scenario{
 		Name:     v.Text("name"),
 		About:    v.Text("about"),
-		Baseline: baseline,
-		Control:  baseline,
+		Baseline: v.Text("baseline"),
 		General:  v.Text("general"),
 		Target: Target{
 			Kind:       v.Text("target.kind"),
@@ -33,9 +30,8 @@ func bind(v form.Values, system *target.Description) Scenario {
 			Level:      int(v.Number("target.level")),
 			TLS:        v.Text("target.tls") == "on",
 			Plant:      v.Text("target.plant"),
-			Address:    v.Text("target.address"),
-			HTTP:       v.Text("target.http"),
 		},
+		mode:       faultMode(v.Text("faults")),
 		nodes:      []int64{1},
 		properties: v.List("properties", defaultProperties(v)),
 		claims:     v.List("claims", nil),
@@ -82,9 +78,6 @@ func bind(v form.Values, system *target.Description) Scenario {
 		s.phases.Recovery = min(longest, v.Number("phases.quiet.for")*2/3)
 	}
 	s.phases.Quiet = windows(v.Number("phases.quiet.every"), v.Number("phases.quiet.for"), s.phases.Chaos)
-	if s.Target.Address != "" && s.isDefault("faults") { // the default faults do not apply to an already running broker (target.address)
-		return s.withWorlds()
-	}
 	for i := range v.Count("faults") {
 		s.faults = append(s.faults, bindFault(v, "faults."+strconv.Itoa(i)))
 	}

@@ -17,9 +17,6 @@ const MaxPlan = 16 << 20
 // Canonical returns the canonical encoding of the plan: JSON on one line, with sorted keys,
 // integers only, minimal escaping and a final newline. Equal plans have equal encodings.
 func (p Plan) Canonical() []byte {
-	if p.Target.Address != "" {
-		p.Target.Running = nil // Running only repeats the address; ParsePlan restores it
-	}
 	p.Phases.Quiet = orEmpty(p.Phases.Quiet)
 	p.Faults = orEmpty(p.Faults)
 	p.Properties = orEmpty(p.Properties)
@@ -87,9 +84,6 @@ func ParsePlan(data []byte) (Plan, error) {
 	}
 	if _, err := d.Token(); err != io.EOF {
 		return Plan{}, fmt.Errorf("plan: more than one JSON value")
-	}
-	if p.Target.Address != "" {
-		p.Target = p.Target.Complete()
 	}
 	p.markRedeclared()
 	if err := p.Validate(); err != nil {

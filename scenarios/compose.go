@@ -142,7 +142,7 @@ func (s Scenario) withCompose(dir string, root *form.Node) (Scenario, error) {
 	}
 	s.faults = slices.Clone(s.faults)
 	for i, f := range s.faults {
-		if !s.isDefault(f.path+".target") && !s.isHazardLine(f) {
+		if !s.isDefault(f.path+".target") && !s.hasHazardFaults() {
 			s.faults[i].target, s.faults[i].peer = s.resolveService(f.target), s.resolveService(f.peer)
 		}
 	}

@@ -16,7 +16,6 @@ import (
 // valid on their own.
 func (s Scenario) checkConsistency() error {
 	return firstError(
-		s.checkBaseline(),
 		s.checkAbsentTarget(),
 		s.checkCompose(),
 		s.checkTarget(),
@@ -40,17 +39,7 @@ func (s Scenario) hasKey(path string) bool {
 	return given
 }
 
-func (s Scenario) checkBaseline() error {
-	if s.hasKey("baseline") && s.hasKey("control") {
-		return s.contradiction("control", "is the earlier name of the key baseline; remove one of them")
-	}
-	return nil
-}
-
 func (s Scenario) checkTarget() error {
-	if s.hasKey("target.address") && s.hasKey("target.running") {
-		return s.contradiction("target.address", "cannot be used with target.running; list every broker under target.running")
-	}
 	for _, t := range s.variants() {
 		if s.hasKey("target.knobs") {
 			t.Knobs = &Knobs{}
@@ -58,9 +47,6 @@ func (s Scenario) checkTarget() error {
 		if key, why := t.Contradiction(); key != "" {
 			return s.contradiction(key, "%s", why)
 		}
-	}
-	if s.Target.Address != "" && len(s.faults) > 0 {
-		return s.contradiction("faults", "cannot be used with target.address, because Pestle injects no faults into that broker; to inject faults, list the broker under target.running instead")
 	}
 	return s.workloadSupported()
 }

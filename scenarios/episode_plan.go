@@ -54,7 +54,7 @@ func (s Scenario) checkEpisodes() error {
 	case !s.hasEpisodes() || s.hasHazardFaults():
 		return s.checkListedEpisodes()
 	case s.isStandard() || s.SweepsFiles():
-		return s.contradiction(episodesKey, "needs a list of faults or faults: hazards, not faults: %s; remove it", s.file.Text("faults"))
+		return s.contradiction(episodesKey, "needs a list of faults or faults: hazards, not faults: %s; remove it", s.mode)
 	}
 	if why := s.whyNoEpisodes(); why != "" {
 		return s.contradiction(episodesKey, "is set, %s", why)
@@ -67,8 +67,6 @@ func (s Scenario) whyNoEpisodes() string {
 	switch {
 	case !testsBroker(s.Target, s.most):
 		return "which tests a broker; to test the application, write faults: standard"
-	case s.Target.Address != "":
-		return "but the broker at target.address gets no faults; list the broker under target.running instead"
 	case s.most.ConsumeAfterChaos:
 		return "which needs consumers during the faults; remove workload.consume"
 	}

@@ -3,7 +3,6 @@ package scenarios
 import (
 	"path/filepath"
 	"reflect"
-	"strings"
 	"testing"
 )
 
@@ -34,25 +33,5 @@ func TestStaticFindingsHaveABaselineThatChangesThePlan(t *testing.T) {
 				t.Errorf("the baseline %q changes nothing", s.Baseline)
 			}
 		})
-	}
-}
-
-func TestControlIsAnAliasOfBaseline(t *testing.T) {
-	const setting = "target.durability=fsync"
-	for _, key := range []string{"baseline", "control"} {
-		s, err := Parse("a.yaml", []byte("name: a\n"+key+": "+setting+"\n"), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if s.Baseline != setting {
-			t.Errorf("with the key %s, Baseline is %q", key, s.Baseline)
-		}
-		if s.Control != setting {
-			t.Errorf("with the key %s, Control is %q", key, s.Control)
-		}
-	}
-	_, err := Parse("a.yaml", []byte("name: a\nbaseline: a=1\ncontrol: a=2\n"), nil)
-	if err == nil || !strings.Contains(err.Error(), "earlier name of the key baseline") {
-		t.Errorf("with both keys, the error is %v", err)
 	}
 }

@@ -44,7 +44,7 @@ func filesKeys() []form.Key {
 }
 
 // SweepsFiles reports whether the scenario has "faults: files".
-func (s Scenario) SweepsFiles() bool { return s.mix == nil && s.file.Text("faults") == filesKey }
+func (s Scenario) SweepsFiles() bool { return s.mode == fileFaults }
 
 func (s Scenario) files() *Files {
 	f := &Files{Only: strings.TrimSpace(s.file.Text(filesOnlyKey))}

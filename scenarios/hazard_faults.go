@@ -5,7 +5,6 @@ package scenarios
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"pestle/faults"
 	"pestle/internal/form"
@@ -88,12 +87,7 @@ func (s Scenario) checkHazardFaults() error {
 }
 
 // hasHazardFaults reports whether the scenario has "faults: hazards".
-func (s Scenario) hasHazardFaults() bool { return slices.ContainsFunc(s.faults, s.isHazardLine) }
-
-// isHazardLine reports whether "faults: hazards" has written the line.
-func (s Scenario) isHazardLine(f faultLine) bool {
-	return strings.HasPrefix(s.file.Where[f.path], hazardsName+":")
-}
+func (s Scenario) hasHazardFaults() bool { return s.mode == hazardFaults }
 
 // withHazardOmissions returns the scenario with an omission if its episodes leave faults out for
 // lack of root. That is no limit of the world, so the gate needs the policy's consent.

@@ -45,8 +45,8 @@ var keyReaders = []keyReader{
 		title:  "Keys for brokers",
 		intro:  "These keys configure a broker and the clients that test it. [Capabilities](capabilities.md) says which system supports which of them.",
 		suffix: " for brokers",
-		paths: strings.Fields(`baseline control general mix files features application.builtin target.file target.durability target.settings
-			target.draw target.existing_topic target.address target.http target.disk workload.delivery workload.consume workload.discovery
+		paths: strings.Fields(`baseline general mix files features application.builtin target.file target.durability target.settings
+			target.draw target.existing_topic target.disk workload.delivery workload.consume workload.discovery
 			workload.client workload.payload workload.defer workload.channels workload.values workload.topics workload.topics_with phases.read_replicas`),
 	},
 	forOwnBroker: {

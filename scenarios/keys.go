@@ -42,7 +42,6 @@ func scenarioKeys() []form.Key {
 		{Path: "name", Shape: form.Slug, Required: true, About: "The name of the scenario, which appears in runs and reports."},
 		{Path: "about", Shape: form.Text, Hi: 2000, About: "A description of what the scenario tests."},
 		{Path: "baseline", Shape: form.Text, Hi: 200, About: "For a scenario that reproduces a known bug: a setting that avoids the bug, written as for --set. With this setting, the scenario is expected to pass."},
-		{Path: "control", Shape: form.Text, Hi: 200, About: "The earlier name of the key baseline."},
 		{Path: "general", Shape: form.Text, Hi: 200, About: "For a scenario that reproduces a known bug: a general-purpose scenario that finds the same bug in this target."},
 		{Path: "worlds", Shape: form.Choices, Lo: 1, Choices: worlds.Names(), About: "The environments in which the scenario can run (the values of --world), with the preferred one first. The default is every environment that supports the scenario."},
 	}
@@ -99,8 +98,6 @@ func targetKeys() []form.Key {
 		command("pause", "suspends the broker, like SIGSTOP"),
 		command("resume", "resumes the suspended broker, like SIGCONT"),
 		{Path: existingTopicKey, Shape: form.Text, Hi: maxAuthName, About: "For an account that may not create topics: a Kafka topic, a NATS or Redis stream, or a RabbitMQ exchange of target.running. The run adds its messages, which the topic's other consumers receive too, and ignores all others."},
-		{Path: "target.address", Shape: form.Address, About: "The TCP host:port of one nsqd that is already running. It applies only to target.kind: nsq. This broker gets no faults, not even the default ones; use target.running to inject faults."},
-		{Path: "target.http", Shape: form.Address, About: "The HTTP host:port of the nsqd at target.address. It applies only to target.kind: nsq."},
 		{Path: "target.disk", Shape: form.Choice, Choices: []string{"honest", target.DiskSlow, target.DiskLying}, Default: "honest", About: "How the brokers' disks behave. Slow and lying disks are not available with --world process. A slow disk takes 20 ms or more for each sync, like a spinning disk, so a power loss finds more unsynced data. A lying disk reports syncs that it did not perform, so a power loss is expected to lose messages."},
 		{Path: "target.plant", Shape: form.Slug, About: "The name of a deliberate bug that pestle selftest builds into the broker. The run requires a binary that was built with this bug. It applies only to target.kind: pestle."},
 		{Path: "target.knobs", Shape: form.Map, About: "The file, cache and log sizes of Pestle's broker, chosen at random for each seed. They affect timing, but never the broker's guarantees."},

@@ -207,7 +207,7 @@ func ParseWithSystem(file string, source []byte, settings []string, system *targ
 		return Scenario{}, err
 	}
 	s := bind(v, system)
-	if v.Text("faults") == hazardsWord {
+	if s.hasHazardFaults() {
 		if s, err = withHazardFaults(s, root, system); err != nil {
 			return Scenario{}, err
 		}
@@ -261,7 +261,9 @@ func withHazardFaults(s Scenario, root *form.Node, system *target.Description) (
 	if err != nil {
 		return s, err
 	}
-	return bind(v, system), nil
+	s = bind(v, system)
+	s.mode = hazardFaults
+	return s, nil
 }
 
 // authIn returns the scenario's target.auth, or nil. A relative path starts at the directory of

@@ -45,9 +45,6 @@ func externalRefusal(t Target, f faults.Fault) string {
 	if !t.Existing() {
 		return ""
 	}
-	if t.Address != "" {
-		return "but the broker at target.address gets no faults"
-	}
 	role, _ := faults.TargetRole(f.Target)
 	peer, _ := faults.TargetRole(f.Peer)
 	form, _ := faults.FindShape(f.Shape)
@@ -122,10 +119,6 @@ func writeRunning(b *strings.Builder, t Target) {
 		if n.Service != "" {
 			b.WriteString(", as the service " + n.Service)
 		}
-		if t.Address != "" {
-			b.WriteString(", and gets no faults\n")
-			continue
-		}
 		var spared []string
 		for _, k := range []faults.Kind{faults.Kill, faults.Stop, faults.Pause} {
 			if missing := missingCommands(t, i+1, k); len(missing) > 0 {
@@ -143,10 +136,9 @@ func writeRunning(b *strings.Builder, t Target) {
 const topicMark = "-pestle-"
 
 // Apart returns the plan with the given suffix appended to its topic name, so that the
-// topic is unique on an external cluster. The suffix must be short and unique. If the
-// scenario uses target.address, the topic name is unchanged.
+// topic is unique on an external cluster. The suffix must be short and unique.
 func (p Plan) Apart(run string) Plan {
-	if p.Target.Address != "" || p.Target.InProject() {
+	if p.Target.InProject() {
 		return p
 	}
 	name := p.withoutRunSuffix().Workload.Topic
@@ -156,7 +148,7 @@ func (p Plan) Apart(run string) Plan {
 
 // withoutRunSuffix returns the plan without the per-run topic suffix that Plan.Apart adds.
 func (p Plan) withoutRunSuffix() Plan {
-	if p.Target.Existing() && p.Target.Address == "" {
+	if p.Target.Existing() {
 		p.Workload.Topic, _, _ = strings.Cut(p.Workload.Topic, topicMark)
 	}
 	return p

@@ -3,8 +3,9 @@
 package scenarios
 
 import (
-	"pestle/internal/form"
 	"slices"
+
+	"pestle/internal/form"
 )
 
 // Scenario is a validated scenario file with its defaults filled in. Expand draws values
@@ -13,7 +14,6 @@ type Scenario struct {
 	Name     string
 	About    string   // One-sentence description.
 	Baseline string   // For a scenario that reproduces a known bug: the setting that avoids the bug, so that it must pass.
-	Control  string   // The same as Baseline, under its earlier name.
 	General  string   // For a known-bug scenario: a general scenario that also finds the bug, or "".
 	Worlds   []string // Worlds in which the scenario can run, the preferred one first.
 	Target   Target
@@ -25,6 +25,7 @@ type Scenario struct {
 	phases     Phases
 	least      Workload // The workload with every range at its minimum.
 	most       Workload // The workload with every range at its maximum.
+	mode       faultMode
 	faults     []faultLine
 	properties []string
 	claims     []string
@@ -40,6 +41,15 @@ type Scenario struct {
 
 	file form.Values // The file's values and their positions.
 }
+
+// faultMode is a scenario's way of choosing faults. It is the word of the key faults, or empty for a list.
+type faultMode string
+
+const (
+	hazardFaults   faultMode = hazardsWord // the seed draws episodes that test every hazard
+	standardFaults faultMode = standardKey // the run learns the faults from the steps of a service
+	fileFaults     faultMode = filesKey    // each seed fails one of a broker's file operations
+)
 
 // faultLine is one item of a scenario's faults list.
 type faultLine struct {

@@ -111,7 +111,7 @@ func standardKeys() []form.Key {
 	}
 }
 
-func (s Scenario) isStandard() bool { return s.file.Text("faults") == standardKey }
+func (s Scenario) isStandard() bool { return s.mode == standardFaults }
 
 // checkStandard rejects standard faults without an application, and their options without them.
 func (s Scenario) checkStandard() error {
@@ -121,8 +121,6 @@ func (s Scenario) checkStandard() error {
 	case !s.isStandard():
 	case a == nil || a.Builtin != "":
 		return s.contradiction("faults", "is standard, which tests a service of your own; add the key application, or list the faults")
-	case s.Target.Address != "":
-		return s.contradiction("faults", "is standard, but the broker at target.address gets no faults; list the broker under target.running instead")
 	}
 	return nil
 }

@@ -111,7 +111,7 @@ func (s Scenario) moreBrokers() string {
 	switch {
 	case slices.Max(kind.Nodes) == 1:
 		return kind.Name + " supports only one broker"
-	case s.hasKey("target.running") || s.Target.Address != "":
+	case s.hasKey("target.running"):
 		return "list the other brokers under target.running"
 	}
 	return "set target.nodes"

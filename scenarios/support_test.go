@@ -28,7 +28,6 @@ func mustParse(t *testing.T, lines string, settings ...string) Scenario {
 const (
 	runningRedis  = "target: {kind: redis, running: [{address: \"127.0.0.1:1\"}]}\n"
 	runningPestle = "target: {running: [{address: \"127.0.0.1:1\", http: \"127.0.0.1:2\"}]}\n"
-	oneNSQD       = "target: {kind: nsq, address: \"127.0.0.1:1\", http: \"127.0.0.1:2\"}\n"
 	killMetadata  = "faults: [{kind: kill, target: metadata-leader, for: 1s}]"
 )
 
@@ -61,13 +60,6 @@ func TestRefusals(t *testing.T) {
 		{"a foreign disk in containers", "target: {kind: redis}\nworlds: [docker]\nfaults: [{kind: power-loss, target: broker, for: 1s}]", "",
 			"faults.0 is not supported: --world docker needs a container with CAP_SYS_ADMIN to cut the power of redis; to permit that, add power-loss to compose.allow"},
 		{"no world for two faults", "target: {kind: redis}\nfaults: [{kind: power-loss, target: broker, for: 1s}, {kind: out-of-memory, target: broker, for: 1s}]", "", "no other value of --world can run the scenario"},
-
-		{"address without http", "target: {kind: nsq, address: \"a:1\"}", "", "s.yaml:2:30: target.address also needs target.http"},
-		{"http without address", "target: {kind: nsq, http: \"a:1\"}", "", "s.yaml:2:27: target.http also needs target.address"},
-		{"address of another kind", oneNSQD, "target.kind=redis", "target.address applies only to kind nsq; list the running brokers of redis under target.running"},
-		{"address and flags", oneNSQD, "target.flags=[-x]", "target.flags applies only to brokers that Pestle starts, not to those in target.address"},
-		{"address and running", oneNSQD, `target.running=[{address: "a:1", http: "a:2"}]`, "target.address cannot be used with target.running"},
-		{"address and faults", oneNSQD + "faults: [{kind: kill, target: producer, for: 1s}]", "", "s.yaml:3:9: faults cannot be used with target.address"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if _, err := parseLines(c.lines, strings.FieldsFunc(c.setting, func(r rune) bool { return r == '\n' })...); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -225,7 +217,6 @@ To test every hazard, write "faults: hazards". For no faults, write "faults: []"
 		{"default faults without commands", runningRedis, "about=x", "default faults:\n  kill a consumer, up to 5 times, for 500ms..700ms\n  silence a broker"},
 		{"no faults", "faults: []", "about=x", ""},
 		{"no faults by --set", "about: x", "faults=[]", ""},
-		{"an address", oneNSQD, "about=x", ""},
 		{"a missing command", runningRedis + "faults: [{kind: kill, target: broker, for: 1s, chance: 50%}]", "about=x", "faults.0 is left out of every plan: the scenario has a kill fault, which requires target.running.0.kill"},
 		{"a drawn setting", kafka, "about=x", ""},
 		{"a pinned setting", kafka, "target.settings.controller=apart", "s.yaml:3:31: faults.0.target is metadata-leader, so this fault has no effect in runs with target.settings.controller apart"},
@@ -238,33 +229,18 @@ To test every hazard, write "faults: hazards". For no faults, write "faults: []"
 	}
 }
 
-// target.address names an nsqd that is already running. It gets no faults, and its topic
-// keeps its name.
-func TestAddress(t *testing.T) {
-	s := mustParse(t, oneNSQD)
-	p := expand(t, s, 1)
-	if n := p.Target.Running; len(n) != 1 || n[0].Address != "127.0.0.1:1" || n[0].HTTP != "127.0.0.1:2" || len(p.Faults) > 0 || !slices.Equal(s.Worlds, []string{WorldProcess}) {
-		t.Errorf("running %v, %d faults, worlds %v", n, len(p.Faults), s.Worlds)
+// An NSQ plan stored by release 0.1.0, which has no settings, is read unchanged.
+func TestPlanOfTheFirstRelease(t *testing.T) {
+	stored, err := os.ReadFile("testdata/0.1.0-nsq-safe.json")
+	if err != nil {
+		t.Fatal(err)
 	}
-	if topic := p.Apart("x").Workload.Topic; topic != "orders" {
-		t.Errorf("the topic is %s", topic)
+	p, err := ParsePlan(stored)
+	if err == nil {
+		err = p.RunsIn(WorldProcess)
 	}
-}
-
-// NSQ plans stored by release 0.1.0, which have no settings, are read unchanged.
-func TestPlansOfTheFirstRelease(t *testing.T) {
-	for name, running := range map[string]int{"address": 1, "nsq-safe": 0} {
-		stored, err := os.ReadFile("testdata/0.1.0-" + name + ".json")
-		if err != nil {
-			t.Fatal(err)
-		}
-		p, err := ParsePlan(stored)
-		if err == nil {
-			err = p.RunsIn(WorldProcess)
-		}
-		if err != nil || string(p.Canonical()) != string(stored) || len(p.Target.Running) != running {
-			t.Errorf("%s: %v\n%s", name, err, p.Canonical())
-		}
+	if err != nil || string(p.Canonical()) != string(stored) {
+		t.Errorf("%v\n%s", err, p.Canonical())
 	}
 }
 

@@ -281,9 +281,6 @@ func targetRunsIn(world string, t Target, network bool) (path string, err error)
 	case !worlds.Has(world, worlds.Images) && t.InProject():
 		return "target", fmt.Errorf("--world %s cannot run images; use --world docker", world)
 	case !worlds.Has(world, worlds.ExistingCluster) && t.Existing():
-		if t.Address != "" {
-			return "target.address", fmt.Errorf("--world %s cannot connect to an existing broker", world)
-		}
 		return "target.running", fmt.Errorf("--world %s cannot connect to an existing cluster", world)
 	case !worlds.Has(world, worlds.UserPrograms) && t.Description != nil:
 		return "target.file", fmt.Errorf("--world %s cannot run a system that is described in a file; use --world process", world)

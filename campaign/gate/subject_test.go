@@ -119,7 +119,7 @@ func TestAModuleThatChangedAfterTheCampaignBlocksTheGate(t *testing.T) {
 	_, c.Scenarios[0].Subject = fleet.Local{}.Present(c.Scenarios[0], nil)
 	for text, want := range map[string]int{"old": 0, "new": 3} {
 		write("module.sh", text)
-		c.drift = map[string]drift{"orders": c.driftOf(c.Scenarios[0])}
+		c.drift = map[string]drift{"orders": c.driftOf(c.Scenarios[0], fleet.Local{})}
 		if d := Decide(Policy{Targets: []Target{{Kind: "nats"}}}, []Campaign{c}, today); d.ExitCode != want {
 			t.Errorf("with the %s module: exit code %d: %s", text, d.ExitCode, d.Reason)
 		}
@@ -137,10 +137,10 @@ func TestAnEditedScenarioBlocksTheGateIfItsSubjectDiffers(t *testing.T) {
 	write(original)
 	c := natsCampaign(1, nil)
 	c.origin = origin{texts: map[string]string{}}
-	c.origin.texts["orders"], c.Scenarios[0].Subject = fleet.Present(c.Scenarios[0], nil)
+	c.origin.texts["orders"], c.Scenarios[0].Subject = fleet.Local{}.Present(c.Scenarios[0], nil)
 	want := func(code int, text string) {
 		t.Helper()
-		c.drift = map[string]drift{"orders": c.driftOf(c.Scenarios[0])}
+		c.drift = map[string]drift{"orders": c.driftOf(c.Scenarios[0], fleet.Local{})}
 		d := Decide(Policy{Targets: []Target{{Kind: "nats"}}}, []Campaign{c}, today)
 		if got := d.Reason + " " + d.Campaigns[0].Warning; d.ExitCode != code || !strings.Contains(got, text) {
 			t.Errorf("want exit code %d and %q, got %d: %s", code, text, d.ExitCode, got)

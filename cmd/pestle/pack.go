@@ -68,8 +68,6 @@ finding or cannot be read.`,
 		},
 	}
 	cmd.Flags().StringVar(&o.Baseline, "baseline", "", "the `directory` of a run or campaign that should not show the finding")
-	cmd.Flags().StringVar(&o.Baseline, "control", "", "the earlier name of --baseline, which takes a `directory`")
-	cmd.MarkFlagsMutuallyExclusive("baseline", "control")
 	cmd.Flags().StringVar(&o.Finding, "finding", "", "the `fingerprint` of the finding (default: the most frequent one, or a run's main violation)")
 	cmd.Flags().StringVar(&o.Scenario, "scenario", "", "the scenario's `file`, if it has moved since the run")
 	cmd.Flags().StringVar(&o.Out, "out", "", "the `file` to write (default: finding-SCENARIO-SEED.tar.gz)")

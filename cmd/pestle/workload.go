@@ -49,7 +49,7 @@ func clientCommand(use, short string, run func(context.Context, systems.System, 
 				return &exitError{Code: exitHarness, Err: err}
 			}
 			if len(options.Addresses) == 0 && !options.Plan.Target.Absent() {
-				return errors.New("give --address or --nsqd-tcp-address")
+				return errors.New("give --address")
 			}
 			system, err := catalog.Open(options.Plan.Target)
 			if err != nil {
@@ -67,8 +67,6 @@ func clientCommand(use, short string, run func(context.Context, systems.System, 
 	flags.StringVar(&options.Name, "name", "", "name of the process in the plan")
 	flags.StringVar(&options.Dir, "dir", "", "run directory, where state/ and history/ are written")
 	flags.StringArrayVar(&options.Addresses, "address", nil, "host:port of a broker; repeat it for each broker, in order")
-	flags.StringArrayVar(&options.Addresses, "nsqd-tcp-address", nil, "older name of --address")
-	cmd.MarkFlagsMutuallyExclusive("address", "nsqd-tcp-address")
 	for _, name := range []string{"plan", "name", "dir"} {
 		if err := cmd.MarkFlagRequired(name); err != nil {
 			panic(err) // fails only if the flag is not defined

@@ -192,6 +192,24 @@ func TestStaticTheBrokerAndTheSharedPackagesImportNoHarness(t *testing.T) {
 	}
 }
 
+// No row of the table can relax this rule either.
+func TestStaticReadingDependsOnNoRunning(t *testing.T) {
+	_, imports := load(t)
+	running := []string{"broker", "client", "compose", "run", "sim", "campaign/fleet", "faults/agent", "internal/tracer", "systems/adapter", "systems/catalog", "systems/internal"}
+	for _, reader := range []string{"reports", "campaign/gate", "campaign/stored", "campaign/archive"} {
+		reached := []string{reader}
+		for i := 0; i < len(reached); i++ {
+			for _, imported := range imports[reached[i]] {
+				if slices.ContainsFunc(running, func(folder string) bool { return matches(folder+"/...", imported) }) {
+					t.Errorf("%s depends on %s, through %s", reader, imported, reached[i])
+				} else if !slices.Contains(reached, imported) {
+					reached = append(reached, imported)
+				}
+			}
+		}
+	}
+}
+
 func TestMistakesAreReported(t *testing.T) {
 	table, err := parseTable("# a comment\na a/x: b/...\n\tc\nb/y gone:\n")
 	if err != nil {

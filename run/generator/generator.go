@@ -57,9 +57,6 @@ type Config struct {
 	SharedKeys int   // how many the topics of a group share in that case
 	Aims       bool  // the clients of drawn topics act on what the world reports to PassedAt
 
-	// Deprecated: Faultless has no effect. The simulator bounds the wait of every request.
-	Faultless bool
-
 	round int // how many rounds came before; see Rounds
 
 	Tenants   int       // the number of tenants

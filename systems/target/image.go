@@ -39,7 +39,7 @@ func (t Target) checkImage() (key, why string) {
 	}{
 		{strings.Trim(t.Image, letters+"._-/:@") != "" || strings.Trim(t.Image, ".-/:@") != t.Image, "image", "must be the name of an image, such as apache/kafka:4.0.0"},
 		{t.Description != nil, "image", "applies only to a built-in system"},
-		{t.Address != "", "address", remove}, {t.Auth != nil, "auth", remove}, {t.ExistingTopic != "", "existing_topic", remove},
+		{t.Auth != nil, "auth", remove}, {t.ExistingTopic != "", "existing_topic", remove},
 		{t.Program != "", "program", remove}, {t.Disk != "", "disk", remove}, {t.Plant != "", "plant", remove},
 		{t.TLS, "tls", remove}, {t.Knobs != nil, "knobs", remove},
 		{len(t.Running) != min(t.Size(), MaxRunning), "running", remove},

@@ -34,8 +34,7 @@ func nsq() Kind {
 			{Name: "discovery", About: "how go-nsq consumers find the brokers: from a fixed list (none) or through nsqlookupd", Choices: []string{"none", "nsqlookupd"}, AtStart: true, NeedsProcess: "nsqlookupd", Optional: true},
 			exactThresholdsSetting("a queue keeps no messages in memory, and starts a new file every 256 KiB"),
 		},
-		Standalone: true,
-		Can:        append(nsqProtocol(), Wipe),
+		Can: append(nsqProtocol(), Wipe),
 		Cannot: thirdPartyLimits().
 			and("nsqd nodes are independent, so there are no leaders or followers; set the fault's target to broker", Leader, MetadataLeader).
 			and("nsqd nodes do not connect to each other; use a silence fault to cut a broker off from its clients", PeerLinks).

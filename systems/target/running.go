@@ -35,7 +35,7 @@ const MaxRunning = 9
 // checkRunning validates an external cluster. It returns the first invalid key and the
 // reason.
 func (t Target) checkRunning(k Kind) (key, why string) {
-	notExternal := "applies only to brokers that Pestle starts, not to those in " + t.runningKey()
+	const notExternal = "applies only to brokers that Pestle starts, not to those in target.running"
 	switch {
 	case len(t.Flags) > 0:
 		return "target.flags", notExternal
@@ -60,7 +60,7 @@ func (t Target) checkRunning(k Kind) (key, why string) {
 	case len(t.Running) > MaxRunning:
 		return "target.running", fmt.Sprintf("lists %d brokers; the maximum is %d", len(t.Running), MaxRunning)
 	case len(t.Running) != t.Size():
-		return "target.nodes", fmt.Sprintf("is %d, but %s lists %d; remove target.nodes", t.Size(), t.runningKey(), len(t.Running))
+		return "target.nodes", fmt.Sprintf("is %d, but target.running lists %d; remove target.nodes", t.Size(), len(t.Running))
 	}
 	for i, n := range t.Running {
 		at := "target.running." + strconv.Itoa(i)
@@ -70,37 +70,6 @@ func (t Target) checkRunning(k Kind) (key, why string) {
 		case n.HTTP != "" && !k.HTTP:
 			return at + ".http", "does not apply to " + k.Name + ", which has no separate HTTP API; remove it"
 		}
-	}
-	return "", ""
-}
-
-// runningKey returns the scenario key that lists the external brokers.
-func (t Target) runningKey() string {
-	if t.Address != "" {
-		return "target.address"
-	}
-	return "target.running"
-}
-
-// checkStandalone validates target.address and target.http. It returns the invalid key and
-// the reason.
-func (t Target) checkStandalone(k Kind) (key, why string) {
-	key = "target.address"
-	switch {
-	case t.Address == "" && t.HTTP == "":
-		return "", ""
-	case t.Address == "":
-		key = "target.http"
-	}
-	switch {
-	case !k.Standalone:
-		return key, "applies only to kind " + nsq().Name + "; list the running brokers of " + k.Name + " under target.running"
-	case t.Address == "":
-		return key, "also needs target.address"
-	case t.HTTP == "":
-		return key, "also needs target.http, because Pestle reads the broker's backlog from its HTTP API"
-	case len(t.Running) > 1 || len(t.Running) == 1 && (t.Running[0].Address != t.Address || t.Running[0].HTTP != t.HTTP):
-		return key, "cannot be used with target.running; list every broker under target.running"
 	}
 	return "", ""
 }

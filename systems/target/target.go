@@ -54,11 +54,6 @@ type Target struct {
 	// arguments of earlier releases. It follows from the rest of the plan.
 	Redeclared bool `json:"-"`
 
-	// Address and HTTP name a single external broker that gets no faults. Target.Complete
-	// makes that broker the only element of the field Running.
-	Address string `json:"address,omitempty"` // Address (host:port) where clients connect to a single external broker, which gets no faults.
-	HTTP    string `json:"http,omitempty"`    // Address (host:port) of its HTTP interface
-
 	// The remaining fields apply only to Pestle's own broker.
 	Program string `json:"program,omitempty"` // Path of another pestle binary to test; "" means this one.
 	Level   int    `json:"level,omitempty"`   // Feature level at which the cluster starts; 0 means the highest.
@@ -191,10 +186,6 @@ type Kind struct {
 	// Actions lists the system's own administrative actions, for the fault "admin".
 	Actions []Action
 
-	// Standalone reports whether a scenario can point to one already running broker of this
-	// kind with the keys target.address and target.http.
-	Standalone bool
-
 	// Can and Cannot declare what the system and Pestle's adapter for it support. Every
 	// capability is in exactly one of them.
 	Can    []Capability
@@ -320,9 +311,6 @@ func (t Target) Complete() Target {
 	if err != nil {
 		return t
 	}
-	if t.Address != "" && len(t.Running) == 0 {
-		t.Running = []Node{{Address: t.Address, HTTP: t.HTTP}}
-	}
 	if t.Image != "" {
 		t.Running = t.imageNodes(k)
 	}
@@ -353,9 +341,6 @@ func (t Target) Contradiction() (key, why string) {
 		return key, why
 	}
 	if key, why := t.checkAuth(k); key != "" {
-		return key, why
-	}
-	if key, why := t.checkStandalone(k); key != "" {
 		return key, why
 	}
 	switch {
@@ -424,7 +409,7 @@ func (t Target) checkSettings(k Kind) (key, why string) {
 		switch value, given := t.Settings[s.Name]; {
 		case s.AtStart && t.ConfiguredElsewhere():
 			if given {
-				return "target.settings." + s.Name, "applies only to brokers that Pestle starts; configure those in " + t.runningKey() + " yourself"
+				return "target.settings." + s.Name, "applies only to brokers that Pestle starts; configure those in target.running yourself"
 			}
 		case s.takes(value), (s.Optional || s.Unlisted) && !given:
 		case len(s.Choices) > 0:

@@ -57,7 +57,7 @@ func (t Target) FillingBody(topic string) (size int, withID bool) {
 // Ignores reports whether plans leave a setting out because Pestle cannot apply it to these
 // brokers. No guarantee depends on such a setting.
 func (t Target) Ignores(setting string) bool {
-	installed := len(t.Running) == 0 && t.Address == "" && t.Image == ""
+	installed := len(t.Running) == 0 && t.Image == ""
 	if installed || t.Description != nil {
 		return false
 	}

@@ -23,7 +23,7 @@ func targetOf(t scenarios.Target) (*node, error) {
 		system = text("file", path).always()
 	}
 	var running, level, knobs *node
-	if t.Image == "" && t.Address == "" { // otherwise the list follows from that key
+	if t.Image == "" { // otherwise the list follows from that key
 		running = sameKeys("running", t.Running)
 	}
 	if t.Level > 0 {
@@ -35,7 +35,7 @@ func targetOf(t scenarios.Target) (*node, error) {
 	return mapping("target",
 		system, text("version", t.Version), text("image", t.Image), number("nodes", int64(t.Size())),
 		text("durability", t.Durability), settingsOf(t), words("flags", t.Flags),
-		running, text("existing_topic", t.ExistingTopic), sameKeys("auth", t.Auth), text("address", t.Address), text("http", t.HTTP),
+		running, text("existing_topic", t.ExistingTopic), sameKeys("auth", t.Auth),
 		text("program", t.Program), level, on("tls", t.TLS), text("disk", t.Disk), text("plant", t.Plant), knobs,
 	), nil
 }
