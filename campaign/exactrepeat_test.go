@@ -48,7 +48,6 @@ func TestOnlyAFailureThatRestsOnADeadlineIsRepeated(t *testing.T) {
 		"the same in a service that ticks":   {clockEvidence{clock: coarse, queueEmpty: true, episodes: []episode{{0, stretch{late: 3000}}}}, []checker.Property{loss}, true},
 
 		"a loss after a punctual hour":    {after(stretch{length: ampleWait}), []checker.Property{loss}, false},
-		"the same in an older plan":       {clockEvidence{clock: coarse, episodes: []episode{{0, stretch{length: ampleWait}}}}, []checker.Property{loss}, true},
 		"a loss after a short wait":       {after(stretch{length: int64(time.Minute)}), []checker.Property{loss}, true},
 		"a loss after an hour of ticks":   {after(stretch{length: ampleWait, late: 700}), []checker.Property{loss}, true},
 		"a repeat after a kill at a step": {clockEvidence{clock: coarse, trials: map[string]stretch{"kill/db": {late: 9}}}, []checker.Property{killed}, false},

@@ -118,7 +118,7 @@ func TestExposureOfCleanRun(t *testing.T) {
 		},
 		DeliveryGuarantee: {
 			"messages-consumed": 40, "retries": 3, "extra-copies": 0,
-			"duplicates": 2, "duplicates-explained": 2,
+			"duplicates": 2, "duplicates-explained": 2, "deliveries-at-risk": 15,
 		},
 		AckFinality: {"durable-finishes": 18, "durable-finishes-before-failover": 1},
 		Drain:       {"channels-drained": 2},

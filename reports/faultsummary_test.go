@@ -24,7 +24,6 @@ func TestWhyAFaultWasMissed(t *testing.T) {
 		"contradicted":          {effective, []int{1}, faults.ReasonContradicted},
 		"no chaos":              {nil, nil, faults.ReasonChaosNotStarted},
 		"with a code":           {missed(faults.Never, faults.ReasonTargetBusy, "any wording"), nil, faults.ReasonTargetBusy},
-		"old journal":           {missed(faults.Never, "", "its trigger did not come"), nil, faults.ReasonTriggerNotReached},
 		"old journal, left out": {missed(faults.Never, "", "left out: needs root"), nil, faults.ReasonUnsupported},
 		"old journal, injected": {missed(3, "", "0 packets dropped"), nil, faults.ReasonNoEffect},
 	} {

@@ -37,7 +37,7 @@ func small() *synthetic {
 			Status: checker.Fail,
 			Properties: []checker.Property{
 				{Slug: "no-data-loss", Class: checker.Safety, Required: true, Status: checker.Fail, Total: 1,
-					Counters: map[string]int64{"messages-acked": 2, "acked-during-kill": 1},
+					Counters: map[string]int64{"messages-acked": 2, "open during kill": 1},
 					Violations: []checker.Violation{{ID: "producer-1-2", Channel: "a", T: boot + 2_900*millisecond, Cause: "acked and lost",
 						Detail: "producer-1-2 was acked and never delivered on channel a"}}},
 				{Slug: "consumer-progress", Class: checker.Liveness, Status: checker.Inconclusive, Reason: "no quiet window", Counters: map[string]int64{"quiet windows": 0}},

@@ -201,10 +201,10 @@ func passing() checker.Verdict {
 	return checker.Verdict{
 		Status: checker.Pass,
 		Properties: []checker.Property{
-			{Slug: "no-data-corruption", Class: checker.Safety, Required: true, Status: checker.Pass, Counters: map[string]int64{"messages-consumed": 4_284, "sizes seen": 998}},
+			{Slug: "no-data-corruption", Class: checker.Safety, Required: true, Status: checker.Pass, Counters: map[string]int64{"messages consumed": 4_284, "sizes seen": 998}},
 			{Slug: "no-phantom-messages", Class: checker.Safety, Required: true, Status: checker.Pass, Counters: map[string]int64{"messages-consumed": 4_284}},
 			{Slug: "message-ordering", Class: checker.Safety, Required: true, Status: checker.Pass, Counters: map[string]int64{"pairs compared": 2_139, "pairs separated by a fault": 17}},
-			{Slug: "no-data-loss", Class: checker.Safety, Required: true, Status: checker.Pass, Counters: map[string]int64{"messages-acked": 2_142, "channels-drained": 2, "acked-during-kill": 14, "acked-during-pause": 9, "acked-during-stop": 3}},
+			{Slug: "no-data-loss", Class: checker.Safety, Required: true, Status: checker.Pass, Counters: map[string]int64{"messages-acked": 2_142, "channels-drained": 2, "open during kill": 14, "open during pause": 9, "open during stop": 3}},
 			{Slug: "producer-progress", Class: checker.Liveness, Required: true, Status: checker.Pass, Counters: map[string]int64{"quiet windows": 2, "producers": 3}},
 			{Slug: "consumer-progress", Class: checker.Liveness, Required: true, Status: checker.Pass, Counters: map[string]int64{"quiet windows": 2, "channels": 2}},
 			{Slug: "delivery-guarantee", Class: checker.Safety, Required: true, Status: checker.Pass, Counters: map[string]int64{"messages-consumed": 4_284, "duplicates-explained": 6, "retries": 81}},

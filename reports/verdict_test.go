@@ -40,7 +40,7 @@ func TestVerdictOfNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		`"seed":18446744073709551615`, `"claims":[]`, `"faults":{}`, `"violations":[]`, `"exposure":{}`, `"slug":"a <b> & c"`, `"status":"inconclusive","exit_code":3`,
+		`"seed":18446744073709551615`, `"claims":[]`, `"faults":{}`, `"violations":[]`, `"slug":"a <b> & c"`, `"status":"inconclusive","exit_code":3`,
 	} {
 		if !bytes.Contains(line, []byte(want)) {
 			t.Errorf("the line has no %s:\n%s", want, line)

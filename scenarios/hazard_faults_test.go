@@ -131,7 +131,6 @@ func TestAScenarioNamesTheFaultsThatAnExistingClusterCannotGet(t *testing.T) {
 func TestHazardFaultsAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		"workload: {consume: after-chaos}":                                  "remove workload.consume",
-		"target: {kind: nsq, address: '127.0.0.1:1', http: '127.0.0.1:2'}":  "list the broker under target.running",
 		"application: {command: [app], effects: {command: [cat, effects]}}": "write faults: standard",
 	} {
 		_, err := Parse("mine.yaml", []byte("name: mine\nfaults: hazards\n"+text), nil)

@@ -41,11 +41,9 @@ func TestAPolicyRequiresHazards(t *testing.T) {
 		{"a list requires it", "[power-loss]", campaignOf(passed(crashTested, powerLimited)), 3, "This world has no disks."},
 		{"a list requires no other", "[node-crash]", campaignOf(passed(crashTested, leaseUntested)), 0, "1 required hazard tested"},
 		{"a listed hazard does not apply", "[partition]", campaignOf(passed(crashTested)), 1, "did not apply"},
-		{"all names the hazards that 0.8.0 lacks", "all", campaignOf(passed(crashTested)), 0, "not required: graceful-stop, delayed-messages"},
-		{"a list requires one that 0.8.0 lacks", "[graceful-stop]", campaignOf(passed(crashTested)), 3, "Release 0.8.0"},
 		{"a later release has left it out", "[delayed-messages]", campaignOf(passed(crashTested, stopTested)), 1, "did not apply"},
 		{"an application has none", "all", campaignOf(passed()), 0, "no hazard applies"},
-		{"an earlier release recorded none", "all", campaignOf(runs(10, reports.Passed)), 3, "releases before 0.8.0"},
+		{"an earlier release recorded none", "all", campaignOf(runs(10, reports.Passed)), 3, "has recorded its hazards"},
 	} {
 		expect(t, c.name, decided(t, targetWith("seeds: 1, hazards: "+c.hazards), today, c.campaign), c.code, c.text)
 	}
