@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"pestle/broker/internal/quorum"
 	"pestle/broker/internal/replica"
 	"pestle/broker/step"
 )
@@ -10,7 +9,7 @@ import (
 // becomes read-only. It is longer than two elections take.
 const patienceTicks = 4 * replica.ElectionTicks
 
-// quorumStatus is a node's view of one group's quorum; see package quorum.
+// quorumStatus is a node's view of one group's quorum; see quorumAfter.
 type quorumStatus struct {
 	State  step.QuorumState
 	Waited int // Consecutive ticks without a leader, or with pending entries and no commit.
@@ -24,7 +23,7 @@ func (c *Consensus) updateQuorum(_ step.Time, s *Replica, fx *step.Effects) {
 	}
 	before := s.Quorum.State
 	for _, sign := range c.quorumSigns(s) {
-		s.Quorum.State = quorum.After(s.Quorum.State, sign)
+		s.Quorum.State = quorumAfter(s.Quorum.State, sign)
 	}
 	if s.Quorum.State == before {
 		return
@@ -48,7 +47,7 @@ func (c *Consensus) updateQuorum(_ step.Time, s *Replica, fx *step.Effects) {
 	fx.LogAt(level, "group state changed", step.Int("group", s.ID), step.String("state", s.Quorum.State.String()), step.String("previous", before.String()))
 }
 
-func (c *Consensus) quorumSigns(s *Replica) []quorum.Sign {
+func (c *Consensus) quorumSigns(s *Replica) []quorumSign {
 	q, st := &s.Quorum, s.Group.Status()
 	waits := st.Lead == 0 || s.Serving == 0 || s.Leads && s.stalled(st) && !c.isReplicating(s, st)
 	if st.Commit > q.commit || !waits {
@@ -59,20 +58,20 @@ func (c *Consensus) quorumSigns(s *Replica) []quorum.Sign {
 	q.commit = st.Commit
 	switch {
 	case q.Waited >= patienceTicks:
-		return []quorum.Sign{quorum.Waited}
+		return []quorumSign{signWaited}
 	case st.Lead == 0:
-		return []quorum.Sign{quorum.NoLeader}
+		return []quorumSign{signNoLeader}
 	case s.Serving == 0 || s.Leads && s.stalled(st) && q.State == step.ReadOnly:
 		return nil
 	case !s.Leads:
-		return []quorum.Sign{quorum.Leader, quorum.CaughtUp}
+		return []quorumSign{signLeader, signCaughtUp}
 	}
 	for _, p := range s.Group.Peers() {
 		if !c.keepsUp(s, p) {
-			return []quorum.Sign{quorum.Leader, quorum.Lag}
+			return []quorumSign{signLeader, signLag}
 		}
 	}
-	return []quorum.Sign{quorum.Leader, quorum.CaughtUp}
+	return []quorumSign{signLeader, signCaughtUp}
 }
 
 // stalled reports whether the leader has uncommitted entries.

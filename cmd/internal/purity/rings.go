@@ -38,7 +38,6 @@ var Pestle = Rings{
 	{Path: "pestle/broker/journal"},
 	{Path: "pestle/broker/nsq"},
 	{Path: "pestle/broker/internal/proposal"},
-	{Path: "pestle/broker/internal/quorum"},
 	{Path: "pestle/broker/internal/replica"},
 	{Path: "pestle/broker/state"},
 	{Path: "pestle/broker/step"},

@@ -1,4 +1,4 @@
-package quorum
+package consensus
 
 import (
 	"testing"
@@ -9,7 +9,7 @@ import (
 // Every transition matches the documented table, and every state can be reached from every
 // other state.
 func TestQuorumTable(t *testing.T) {
-	want := map[step.QuorumState][signs]step.QuorumState{ // Columns: lag, caught up, no leader, leader, waited.
+	want := map[step.QuorumState][quorumSignCount]step.QuorumState{ // Columns: lag, caught up, no leader, leader, waited.
 		step.Healthy:  {step.Degraded, step.Healthy, step.Electing, step.Healthy, step.ReadOnly},
 		step.Degraded: {step.Degraded, step.Healthy, step.Electing, step.Degraded, step.ReadOnly},
 		step.Electing: {step.Electing, step.Electing, step.Electing, step.Healthy, step.ReadOnly},
@@ -20,8 +20,8 @@ func TestQuorumTable(t *testing.T) {
 		for len(next) > 0 {
 			q := next[0]
 			next = next[1:]
-			for sign := range signs {
-				if to := After(q, sign); !seen[to] {
+			for sign := range quorumSignCount {
+				if to := quorumAfter(q, sign); !seen[to] {
 					seen[to], next = true, append(next, to)
 				}
 			}
@@ -29,8 +29,8 @@ func TestQuorumTable(t *testing.T) {
 		return seen
 	}
 	for shared, row := range want {
-		for sign := range signs {
-			if got := After(shared, sign); got != row[sign] {
+		for sign := range quorumSignCount {
+			if got := quorumAfter(shared, sign); got != row[sign] {
 				t.Errorf("%s at sign %d: %s, want %s", shared, sign, got, row[sign])
 			}
 		}

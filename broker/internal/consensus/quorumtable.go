@@ -1,5 +1,9 @@
-// Package quorum is the state machine for a node's view of a group's quorum. Each row is a
-// state, each column an observation (a Sign), and a dot means no change:
+package consensus
+
+import "pestle/broker/step"
+
+// This file has the state machine for a node's view of a group's quorum. Each row is a
+// state, each column an observation (a quorumSign), and a dot means no change:
 //
 //	             lag        caught up   no leader   leader     waited
 //	healthy      degraded   ·           electing    ·          read-only
@@ -8,45 +12,42 @@
 //	read-only    ·          ·           ·           healthy    ·
 //
 // Only the leader can observe whether followers lag. "Waited" means that for
-// consensus.patienceTicks no leader was known, or pending entries were not committed. The
+// patienceTicks no leader was known, or pending entries were not committed. The
 // read-only state ends automatically as soon as a leader commits an entry.
-package quorum
 
-import "pestle/broker/step"
+// quorumSign is an observation about a group, made on a tick.
+type quorumSign uint8
 
-// Sign is an observation about a group, made on a tick.
-type Sign uint8
-
-// The signs, which are the columns of the table in the package comment.
+// The signs, which are the columns of the table above.
 const (
-	Lag Sign = iota
-	CaughtUp
-	NoLeader
-	Leader
-	Waited
-	signs // Number of signs.
+	signLag quorumSign = iota
+	signCaughtUp
+	signNoLeader
+	signLeader
+	signWaited
+	quorumSignCount // Number of signs.
 )
 
-// After returns the state that follows q when sign is observed.
-func After(q step.QuorumState, sign Sign) step.QuorumState {
+// quorumAfter returns the state that follows q when sign is observed.
+func quorumAfter(q step.QuorumState, sign quorumSign) step.QuorumState {
 	switch sign {
-	case Lag:
+	case signLag:
 		if q == step.Healthy {
 			return step.Degraded
 		}
-	case CaughtUp:
+	case signCaughtUp:
 		if q == step.Degraded {
 			return step.Healthy
 		}
-	case NoLeader:
+	case signNoLeader:
 		if q == step.Healthy || q == step.Degraded {
 			return step.Electing
 		}
-	case Leader:
+	case signLeader:
 		if q == step.Electing || q == step.ReadOnly {
 			return step.Healthy
 		}
-	case Waited:
+	case signWaited:
 		return step.ReadOnly
 	}
 	return q
