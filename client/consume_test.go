@@ -235,7 +235,7 @@ func TestACallbackMayCloseItsClient(t *testing.T) {
 }
 
 func TestAStuckHandlerLeavesCreditForOtherPartitions(t *testing.T) {
-	simulate(t, Config{}, all|nsq.CapOrigin, func(w *world) {
+	simulate(t, Config{}, all, func(w *world) {
 		released := make(chan struct{})
 		defer close(released)
 		n, _ := w.consume(w.Context(), func(context.Context, *Delivery) error { <-released; return nil }, Concurrency(2))
@@ -401,7 +401,7 @@ func TestAHandlerWhoseOutputWasCancelledSendsNoLateFinish(t *testing.T) {
 }
 
 func TestALateFinishDoesNotAnswerARunningCopy(t *testing.T) {
-	simulate(t, Config{}, all|nsq.CapOrigin, func(w *world) {
+	simulate(t, Config{}, all, func(w *world) {
 		n, _ := w.consume(w.Context(), func(context.Context, *Delivery) error { time.Sleep(5 * time.Second); return nil }, Concurrency(2))
 		for range 2 {
 			n.do(func(s *nsq.Session) {

@@ -42,7 +42,7 @@ func newDelivery(l *lease, n *nsq.Notice) *Delivery {
 	if n.Origin.Ordered {
 		d.lane = lane{s.cluster, d.ID[:partitionDigits]}
 	} else if !s.conn.Server.Capabilities.Has(nsq.CapOrigin) {
-		d.Partition, d.lane = -1, lane{s.cluster, d.ID} // if the channel is ordered, it repeats this message first
+		d.Partition, d.lane = -1, lane{s.cluster, d.ID} // nsqd has no partitions
 	}
 	if x := n.Extension; x != nil {
 		d.Key, d.TTL = string(x.Key), time.Duration(x.TTL())

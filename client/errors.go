@@ -54,7 +54,7 @@ func (e *BrokerError) Is(target error) bool {
 
 func newBrokerError(address string, f nsq.Failure) *BrokerError {
 	code := cmp.Or(f.Cause, f.Code)
-	switch code { // callers see the same codes whether or not the broker has nsq.CapCauses
+	switch code { // callers see the same codes as from nsqd, and for a refused connection
 	case nsq.CodeForbidden:
 		code = nsq.CodeUnauthorized
 	case nsq.CodeNeedsToken:

@@ -27,6 +27,7 @@ type world struct {
 
 // node is the broker's side of one connection. It responds to IDENTIFY, PING and CLS by itself.
 type node struct {
+	isNSQD bool // it knows no extension of the protocol
 	*testing.T
 	address  string
 	socket   net.Conn
@@ -64,7 +65,7 @@ func (w *world) dial(_ context.Context, _, address string) (net.Conn, error) {
 		return nil, errors.New("connection refused")
 	}
 	near, far := net.Pipe()
-	n := &node{T: w.T, address: address, socket: far, commands: make(chan nsq.Command, 1000), output: make(chan []byte, 1000), session: nsq.NewSession(nsq.DefaultLimits(), "client:1")}
+	n := &node{T: w.T, address: address, isNSQD: w.offered == 0, socket: far, commands: make(chan nsq.Command, 1000), output: make(chan []byte, 1000), session: nsq.NewSession(nsq.DefaultLimits(), "client:1")}
 	n.session.Offer(w.offered)
 	go n.serve()
 	w.accepted <- n
@@ -90,7 +91,11 @@ func (n *node) serve() {
 			return
 		}
 		n.frozen.Wait()
-		n.do(func(s *nsq.Session) { s.Feed(block[:size]) })
+		input := block[:size]
+		if n.isNSQD {
+			input = bytes.Replace(input, []byte(`"extend_support"`), []byte(`"unknown_option"`), 1)
+		}
+		n.do(func(s *nsq.Session) { s.Feed(input) })
 	}
 }
 
@@ -180,7 +185,13 @@ func (n *node) refuse(c nsq.Command, code nsq.Code, text string) {
 }
 
 func (n *node) deliver(id uint64) {
-	n.do(func(s *nsq.Session) { s.Message(0, 1, nsq.ID(id), nsq.AppendExtended(nil, nil, []byte("body"))) })
+	var body []byte
+	if n.isNSQD {
+		body = []byte("body")
+	} else {
+		body = nsq.AppendExtended(nsq.AppendOrigin(nil, nsq.Origin{}), nil, []byte("body"))
+	}
+	n.do(func(s *nsq.Session) { s.Message(0, 1, nsq.ID(id), body) })
 }
 
 // start runs a call in the background until it blocks, and returns the channel for its result.

@@ -139,15 +139,7 @@ func (l *lease) giveBack() {
 	if s := l.from; s.conn.Server.Capabilities.Has(nsq.CapPostpone) {
 		s.conn.Send(func(c *nsq.Client) { c.Postpone(l.id, 0) })
 	} else {
-		s.requeueUnwanted(l.id)
-	}
-}
-
-// requeueUnwanted gives a message back to a broker that cannot postpone it. Pestle counts a REQ as
-// a failure, but not the end of a connection.
-func (s *subscription) requeueUnwanted(id nsq.MessageID) {
-	if !s.closing || !s.conn.IsPestle() {
-		s.conn.Send(func(c *nsq.Client) { c.Requeue(id, 0) })
+		s.conn.Send(func(c *nsq.Client) { c.Requeue(l.id, 0) })
 	}
 }
 

@@ -40,9 +40,6 @@ type StateChange struct {
 // resets the backoff.
 const firstBackoff = 500 * time.Millisecond
 
-// capabilities are the additions to the protocol that the library asks for.
-const capabilities = nsq.AllCapabilities | nsq.CapCauses | nsq.CapOrigin
-
 // link keeps one connection to some node of a cluster.
 type link struct {
 	*Client
@@ -108,6 +105,9 @@ func (l *link) visit(ctx context.Context) (worked bool, err error) {
 		return false, err
 	}
 	defer conn.Close()
+	if conn.IsPestle() && !conn.Server.Capabilities.Has(nsq.AllCapabilities) {
+		return false, unsupported(conn, "the protocol of release 0.9.0; upgrade it")
+	}
 	l.enter(Ready, nil)
 	if l.topic != "" {
 		if int64(l.cfg.MaxInFlightBytes) != conn.Server.MaxInFlightBytes {
@@ -134,7 +134,7 @@ func (l *link) dial(ctx context.Context) (*nsqconn.Conn, error) {
 	l.enter(Connecting, nil)
 	return nsqconn.Dial(ctx, l.address(), nsqconn.Config{
 		Identify: nsq.ClientConfig{
-			ClientID: l.clientID, Hostname: cfg.hostname, UserAgent: "pestle-go", Extended: true, Capabilities: capabilities,
+			ClientID: l.clientID, Hostname: cfg.hostname, UserAgent: "pestle-go", Extended: true, Capabilities: nsq.AllCapabilities,
 			HeartbeatMS: cfg.Heartbeat.Milliseconds(), MsgTimeoutMS: cfg.MessageTimeout.Milliseconds(), MaxInFlightBytes: int64(cfg.MaxInFlightBytes),
 		},
 		TLS: cfg.TLS, Token: l.used.secret,

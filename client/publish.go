@@ -33,7 +33,7 @@ type Message struct {
 	Partition *int // if it is not nil, it overrides the partition of the key
 }
 
-// Receipt says where a message is stored. With nsqd and older releases, it has only the Cluster.
+// Receipt says where a message is stored. With nsqd, it has only the Cluster.
 type Receipt struct {
 	Cluster   string // the name in Config.Clusters
 	ID        string
@@ -221,15 +221,11 @@ func (p *publish) send(conn *nsqconn.Conn) error {
 func (p *publish) sendWith(conn *nsqconn.Conn, headers []nsq.Header) error {
 	x, delayMS, body := p.extension, p.delayMS, p.body
 	x.Headers = headers
-	switch {
-	case delayMS > 0 && conn.Server.Capabilities.Has(nsq.CapDelay):
-		x.Headers, delayMS = append(slices.Clip(x.Headers), header(nsq.DelayField, strconv.FormatInt(delayMS, 10))), 0
-	case conn.IsPestle() && delayMS == 0:
-	case x.IsZero() && p.partition < 0:
-	case conn.IsPestle():
-		return unsupported(conn, "delays for messages with keys or headers")
-	default:
+	if !conn.IsPestle() && (!x.IsZero() || p.partition >= 0) {
 		return unsupported(conn, "keys, headers, idempotency keys, partitions or a TTL")
+	}
+	if conn.IsPestle() && delayMS > 0 {
+		x.Headers = append(slices.Clip(x.Headers), header(nsq.DelayField, strconv.FormatInt(delayMS, 10)))
 	}
 	if size, limit := p.blockSize(&x), conn.Server.MaxMessageSize; limit > 0 && size > limit {
 		return fmt.Errorf("%w: the message has %d bytes with its key and headers, and --max-msg-size is %d at %s", ErrInvalid, size, limit, conn.Address)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"runtime"
 	"strings"
 	"testing"
@@ -242,4 +243,10 @@ func TestKeysCountTowardTheLimitInBytes(t *testing.T) {
 		wantNoError(w, w.PublishAsync(w.Context(), m, nil))
 		want(w, "the pending bytes", w.Stats().PendingBytes, 7)
 	})
+}
+
+func TestBrokerOfAnOlderReleaseIsRefused(t *testing.T) {
+	w := &world{T: t, offered: all &^ nsq.CapOrigin, accepted: make(chan *node, 10)}
+	_, err := Connect(t.Context(), Config{Clusters: map[string][]string{"only": {"a:1"}}, Dial: w.dial, Log: slog.New(slog.DiscardHandler)})
+	wantError(t, err, errors.ErrUnsupported)
 }

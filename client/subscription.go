@@ -209,7 +209,7 @@ func (s *subscription) handleRefusal(f nsq.Failure) {
 		if i := slices.IndexFunc(s.unconfirmed, func(c *confirmation) bool { return c.lease != nil && c.lease.id == f.ID }); i >= 0 {
 			s.unconfirmed[i].refusal = err
 		} else if f.Cause != nsq.CodeLeaseLost && s.held[f.ID] == nil {
-			s.requeueUnwanted(f.ID)
+			s.conn.Send(func(c *nsq.Client) { c.Requeue(f.ID, 0) })
 		}
 	default:
 		s.client.counters.lateAnswers.Add(1)

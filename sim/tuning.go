@@ -35,7 +35,7 @@ func tuningOf(s scenarios.Simulation) tuning {
 			MaxUncommitted: t("max_uncommitted"), CatchUpBytes: t("catch_up_bytes"), RetainedItemBytes: t("retained_item_bytes"),
 			PieceBytes: t("piece_bytes"), PieceMessages: t("piece_messages"), BurstBytes: t("burst_bytes"),
 			MaxRound: t("max_round"), MoveMost: t("move_most"), MoveBytes: t("move_bytes"), ReadGap: t("read_gap"),
-			MaxMoves: t("max_moves"), MaxMoveBytes: t("max_move_bytes"), FirstAsked: t("first_asked"),
+			MaxMoves: t("max_moves"), FirstAsked: t("first_asked"),
 			MaxOldestReads: t("max_oldest_reads"), WakeBatch: t("wake_batch"), MaxRemembered: t("max_remembered"),
 			PiecePartitions: t("piece_partitions"), MaxCopyMessages: t("max_copy_messages"), MaxCopyBytes: t("max_copy_bytes"),
 			MaxPeekBytes: t("max_peek_bytes"), MaxReadBytes: t("max_read_bytes"), ManyTopics: t("many_topics"),

@@ -201,10 +201,7 @@ func (f *backupFlags) download(cmd *cobra.Command, out io.Writer) (*datadir.Back
 		return nil, &cli.ExitError{Code: cli.ExitUsage, Err: err}
 	}
 	resp, err := api.Open(ctx, brokerapi.Request{Method: http.MethodGet, Path: "/backup", Query: url.Values{"allow_unreadable": {strconv.FormatBool(f.lossy)}}})
-	if brokerapi.StatusOf(err) == http.StatusNotFound {
-		return nil, &cli.ExitError{Code: cli.ExitViolation, Err: fmt.Errorf("%s cannot take backups: it runs release 0.2.0 or an older one, or is not a Pestle broker. "+
-			"Upgrade first: restart that node with this release; the other nodes and the feature level can stay as they are", f.http)}
-	} else if err != nil {
+	if err != nil {
 		return nil, requestError(f.http, err)
 	}
 	defer resp.Body.Close()

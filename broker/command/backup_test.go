@@ -78,7 +78,7 @@ func TestFailedBackupLeavesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, handler := range map[string]http.HandlerFunc{
-		"Upgrade first": http.NotFound,
+		"404": http.NotFound,
 		"truncated":     func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("PSTLBKUP")) },
 	} {
 		node := httptest.NewServer(handler)

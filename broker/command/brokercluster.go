@@ -33,7 +33,7 @@ const maxDataGroups = 64
 func (f *clusterFlags) define(flags *pflag.FlagSet) {
 	flags.Uint64Var(&f.node, "node-id", 1, "`ID` of this node, from 1; never reuse the ID of a node that was removed or lost its data")
 	flags.StringVar(&f.peer, "peer-address", "", "`host:port` to listen on for other nodes (default this node's address in --cluster)")
-	flags.Uint8Var(&f.level, "initial-feature-level", 0, "feature `level` of a new cluster, the same on every node; 1 keeps its data readable by 0.2.0, 2 by 0.3.0, and 3 by 0.4.0 (default the highest)")
+	flags.Uint8Var(&f.level, "initial-feature-level", 0, "feature `level` of a new cluster, the same on every node (default the highest)")
 	flags.StringVar(&f.cluster, "cluster", "", "`nodes` of the cluster, including this one: 1=host:port,2=host:port,3=host:port")
 	flags.BoolVar(&f.join, "join", false, "wait to be added to a running cluster (pestle cluster add); --cluster must list at least one of its nodes")
 	flags.Uint32Var(&f.groups, "data-groups", 4, "`number` of Raft groups that topics are spread over, 1 to 64; fixed when the cluster is created")

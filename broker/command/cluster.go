@@ -163,9 +163,7 @@ The request is refused unless a majority of the other voters is reachable.`,
 func (n *clusterNode) cancelReplacement(cmd *cobra.Command, old uint64) error {
 	request := brokerapi.Request{Method: http.MethodDelete, Path: "/cluster/replace", Query: url.Values{"node": {strconv.FormatUint(old, 10)}}}
 	_, err := n.decode(cmd.Context(), request, nil)
-	if brokerapi.StatusOf(err) == http.StatusMethodNotAllowed {
-		return &cli.ExitError{Code: cli.ExitViolation, Err: fmt.Errorf("%s runs an older release, which cannot cancel a replacement", n.http)}
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	return n.accepted(cmd, old, fmt.Sprintf("node %d stays a member; its replacement is being removed, and that node's ID cannot be used again", old))

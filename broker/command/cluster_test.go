@@ -75,7 +75,7 @@ func TestClusterStatusIsATable(t *testing.T) {
 	node := answering(t, threeNodes())
 	code, out, errors := runCluster(t, node, "status")
 	const want = `NODE  ADDRESS            VERSION  MAX LEVEL  LEADS     NOTES
-1     a:4160             older    1          metadata  silent, draining
+1     a:4160             ?        1          metadata  silent, draining
 2     b:4160             1.2.0    2          1, 2      queried
 4     long.example:4160  ?        ?          -         silent, learner
 

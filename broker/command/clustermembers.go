@@ -139,10 +139,7 @@ func (c *memberChange) run(cmd *cobra.Command, id uint64, values url.Values) err
 func (c *memberChange) request(ctx context.Context, route string, values url.Values) error {
 	for started := time.Now(); ; {
 		err := c.node.post(ctx, route, values)
-		switch {
-		case brokerapi.CodeOf(err) == "NOT_FOUND":
-			return &cli.ExitError{Code: cli.ExitViolation, Err: fmt.Errorf("%s runs an older release that does not support pestle cluster %s; upgrade the nodes first", c.node.http, route)}
-		case brokerapi.StatusOf(err) != http.StatusServiceUnavailable || time.Since(started) >= min(c.timeout, changeRetryFor) || !pollPause(ctx):
+		if brokerapi.StatusOf(err) != http.StatusServiceUnavailable || time.Since(started) >= min(c.timeout, changeRetryFor) || !pollPause(ctx) {
 			return err
 		}
 	}

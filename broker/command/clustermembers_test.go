@@ -53,7 +53,6 @@ func TestClusterAddAndRemoveWaitForTheChange(t *testing.T) {
 			st.Members, st.Joining = append(st.Members, server.MemberStatus{ID: 5}, server.MemberStatus{ID: 6}), []server.JoiningStatus{{Node: 5}, {Node: 6}}
 		})}, cli.ExitPass, "the cluster has 3 nodes and tolerates 1 failure, not counting 2 nodes still joining", "", "done"},
 		{"no wait", add + " --no-wait", []*fakeNode{ok(), silent}, cli.ExitPass, "the cluster will add node 4", "", "accepted"},
-		{"an older release", add, []*fakeNode{{status: 404, answer: `{"message":"NOT_FOUND"}`}}, cli.ExitViolation, "", "upgrade the nodes first", "failed"},
 		{"remove", "remove 3", []*fakeNode{ok(), leaving, removedItself}, cli.ExitPass, "node 3 is removed", "node 3 is leaving", "done"},
 		{"refused", "remove 3", []*fakeNode{{status: 409, answer: `{"message":"MAJORITY_AT_RISK","detail":"why"}`}}, cli.ExitViolation, "", "MAJORITY_AT_RISK: why", "failed"},
 	} {

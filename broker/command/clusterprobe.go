@@ -39,13 +39,7 @@ Exit codes: 0 ready; 1 not ready; 2 the node is unreachable; 64 usage error.`,
   pestle cluster ready --wait 10m --json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return p.run(cmd, func(ctx context.Context) error {
-				err := p.get(ctx, "/readyz", nil)
-				if brokerapi.CodeOf(err) == "NOT_FOUND" { // an older release, as after a rollback
-					err = p.get(ctx, "/healthz", nil)
-				}
-				return err
-			})
+			return p.run(cmd, func(ctx context.Context) error { return p.get(ctx, "/readyz", nil) })
 		},
 	}
 	p.define(cmd)
@@ -54,7 +48,6 @@ Exit codes: 0 ready; 1 not ready; 2 the node is unreachable; 64 usage error.`,
 
 func clusterCanStopCommand(node *clusterNode) *cobra.Command {
 	p := probe{node: node, yes: "the node can be stopped", no: "the node cannot be stopped now"}
-	var members []string
 	cmd := &cobra.Command{
 		Use:   "can-stop [NODE]",
 		Short: "Check, or wait until, the cluster can do without a node",
@@ -65,8 +58,7 @@ the voters must respond and have caught up without it. The default is the node a
 With --wait, the command keeps asking, also after an error. It gives up at once
 only if NODE is unknown, or if the cluster has fewer than three voters.
 
-No token is needed, unless a member runs an older release. Then the command asks
-every member for its status, and needs the same flags as pestle cluster status.
+No token is needed.
 
 Exit codes: 0 the node can be stopped; 1 it cannot; 2 the node at --http is
 unreachable; 64 usage error.`,
@@ -82,21 +74,9 @@ unreachable; 64 usage error.`,
 				query.Set("node", strconv.FormatUint(id, 10))
 				p.yes, p.no = fmt.Sprintf("node %d can be stopped", id), fmt.Sprintf("node %d cannot be stopped now", id)
 			}
-			for _, address := range members {
-				if err := checkAddress(hostPort(address)); err != nil {
-					return fmt.Errorf("--member-http: %w", err)
-				}
-			}
-			return p.run(cmd, func(ctx context.Context) error {
-				err := p.get(ctx, "/can-stop", query)
-				if code := brokerapi.CodeOf(err); code == "NOT_FOUND" || code == brokerapi.CodeOlderRelease {
-					err = node.canStopByStatus(ctx, id, members)
-				}
-				return err
-			})
+			return p.run(cmd, func(ctx context.Context) error { return p.get(ctx, "/can-stop", query) })
 		},
 	}
-	cmd.Flags().StringSliceVar(&members, "member-http", nil, "HTTP `addresses` of the other members, if a member runs an older release and they announce none that works from here")
 	p.define(cmd)
 	return cmd
 }

@@ -88,7 +88,7 @@ func (r *upgradeResult) run(ctx context.Context, node *clusterNode, timeout time
 	}
 	r.PreviousLevel = r.Level
 	if r.TargetLevel == 0 {
-		return &cli.ExitError{Code: cli.ExitViolation, Err: fmt.Errorf("the node at %s runs an older release or is not a member; ask a member, or restart every node with the new release, then run this command again", node.http)}
+		return &cli.ExitError{Code: cli.ExitViolation, Err: fmt.Errorf("the node at %s is not a member; ask a member", node.http)}
 	}
 	if i := slices.IndexFunc(r.Members, func(m server.MemberStatus) bool { return m.SupportedLevel > r.TargetLevel }); r.Done && i >= 0 {
 		r.Done, r.TargetLevel = false, r.Members[i].SupportedLevel
@@ -165,8 +165,6 @@ func memberVersion(m server.MemberStatus) string {
 		return "?\t?"
 	case m.Version != "":
 		return fmt.Sprintf("%s\t%d", m.Version, m.SupportedLevel)
-	case m.SupportedLevel == 1:
-		return "older\t1"
 	}
 	return fmt.Sprintf("?\t%d", m.SupportedLevel)
 }
@@ -183,8 +181,6 @@ func levelSummary(st *server.ClusterStatus) string {
 		supported = supported && m.SupportedLevel >= highest
 	}
 	switch {
-	case st.Level == 0:
-		return "feature level 1 (this node runs an older release, which does not report versions)"
 	case slices.Contains(st.Removed, st.Node) || slices.Contains(st.Leaving, st.Node) && highest == 0:
 		return fmt.Sprintf("feature level %d; this node was removed from the cluster", level)
 	case highest == 0:

@@ -57,7 +57,7 @@ func TestClusterUpgrade(t *testing.T) {
 		{"blocked", upgradingNode{before: ready, refusal: "node 2 is not reachable"}, cli.ExitViolation, "node 2 is not reachable"},
 		{"stuck", upgradingNode{before: ready, after: statusAt(1, [2]int{2, 2}, [2]int{1, 1})}, cli.ExitViolation, "still waiting for node 2 to record"},
 		{"forgotten node", upgradingNode{before: statusAt(3, [2]int{3, 3}, [2]int{4, 3})}, cli.ExitViolation, "node 2 supports level 4"},
-		{"older release", upgradingNode{before: statusAt(0, [2]int{})}, cli.ExitViolation, "runs an older release"},
+		{"not a member", upgradingNode{before: statusAt(1, [2]int{})}, cli.ExitViolation, "is not a member"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -76,7 +76,6 @@ func TestClusterUpgrade(t *testing.T) {
 
 func TestLevelSummary(t *testing.T) {
 	for want, st := range map[string]server.ClusterStatus{
-		"feature level 1 (this node runs an older release":       statusAt(0, [2]int{}),
 		"feature level 1; every node supports level 2":           statusAt(1, [2]int{2, 1}, [2]int{2, 1}),
 		"feature level 1; the upgrade to level 2 is in progress": statusAt(1, [2]int{2, 2}, [2]int{1, 1}),
 		"feature level 2; this node was removed":                 {Node: 3, Level: 2, Removed: []uint64{3}},

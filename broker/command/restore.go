@@ -59,7 +59,7 @@ Exit codes: 0 restored; 1 the backup is damaged, truncated or from a newer relea
 	cmd.Flags().StringVar(&f.data, "data-path", "", "empty `directory` to restore into; it is created if it does not exist")
 	cmd.Flags().Uint64Var(&f.node, "node-id", 1, "`ID` of this node in the new cluster")
 	cmd.Flags().StringVar(&f.cluster, "cluster", "", "`nodes` of the new cluster, including this one: 1=host:port,2=host:port,3=host:port (default a single node)")
-	cmd.Flags().Uint8Var(&f.level, "initial-feature-level", 0, "feature `level` of the new cluster, at least that of the backup; 0.2.0 can run level 1, 0.3.0 level 2, and 0.4.0 level 3 (default the highest)")
+	cmd.Flags().Uint8Var(&f.level, "initial-feature-level", 0, "feature `level` of the new cluster, at least that of the backup (default the highest)")
 	cmd.Flags().BoolVar(&f.json, "json", false, "print the result as one JSON object")
 	return cmd
 }

@@ -163,20 +163,15 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 	}
 }
 
-// Refused is RefusedWith for a refusal without a particular cause.
-func (c above) Refused(kind uint8, why string, fx *step.Effects) {
-	c.RefusedWith(kind, proposal.Refusal{Text: why}, fx)
-}
-
-// RefusedWith fails all operations that wait for a topic or channel when an entry that would
+// Refused fails all operations that wait for a topic or channel when an entry that would
 // create one is refused. Their clients are expected to retry.
-func (c above) RefusedWith(kind uint8, why proposal.Refusal, fx *step.Effects) {
+func (c above) Refused(kind uint8, why proposal.Refusal, fx *step.Effects) {
 	switch kind {
 	case state.KindPublish, state.KindMembers, state.KindMembership, state.KindDelete, state.KindControl, state.KindSetting, state.KindDeadLetter,
 		state.KindRedrive, state.KindDeadLetterTopic, state.KindSeek, state.KindTrim, state.KindRemoval, state.KindGrow:
 		return
 	}
-	c.clients.RefuseWaitingWith(why, fx)
+	c.clients.RefuseWaiting(why, fx)
 }
 
 // Relayed passes an item from another node to the relay.

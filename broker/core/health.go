@@ -119,7 +119,7 @@ func (c *Core) Standing(group uint32) Standing {
 
 // Survey asks the other members for their progress; see consensus.Consensus.Survey. The first
 // argument is an earlier value of Core.Ticks.
-func (c *Core) Survey(after uint64) (reports []step.Progress, older []uint64) {
+func (c *Core) Survey(after uint64) []step.Progress {
 	return c.consensus.Survey(after)
 }
 

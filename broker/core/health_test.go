@@ -13,7 +13,7 @@ import (
 func (c *rigs) canStop(at, node uint64) (err error) {
 	asked, check := c.nodes[at].core, stopcheck.Check{Node: node}
 	for after, tries := asked.Ticks, 0; tries < 6; tries++ {
-		reports, _ := asked.Survey(after)
+		reports := asked.Survey(after)
 		if err = check.Decide(reports); err == nil {
 			break
 		}

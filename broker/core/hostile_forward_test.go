@@ -213,7 +213,10 @@ func TestALostRefusalIsRepeated(t *testing.T) {
 	from := c.other(lead)
 	c.nodes[from].core.Config.Limits.MaxDeferMS *= 2
 	c.carry = func(node uint64, told []step.Effect) []step.Effect {
-		return slices.DeleteFunc(told, func(e step.Effect) bool { return node == lead && slices.Contains(itemKinds(e.Data), cluster.Taken) })
+		return slices.DeleteFunc(told, func(e step.Effect) bool {
+			kinds := itemKinds(e.Data)
+			return node == lead && (slices.Contains(kinds, cluster.Refused) || slices.Contains(kinds, cluster.Taken))
+		})
 	}
 	refused, taken := c.nodes[from].dial(), c.nodes[from].dial()
 	refused.DeferredPublish("t", c.cfg.WithDefaults().Limits.MaxDeferMS+1, []byte("for too long"))

@@ -35,25 +35,17 @@ func (c *rigs) replaceInFrames(old, with string) {
 func TestDiskFullReachesTheClientThroughAFollower(t *testing.T) {
 	for name, test := range map[string]struct {
 		level     uint8
-		olderNode uint64 // This node supports only level 2.
 		old, with string
 		want      string
 	}{
 		"level 1":                   {level: 1, want: "DISK_FULL"},
-		"level 2, node 1 is older":  {level: 2, olderNode: 1, want: "DISK_FULL"},
-		"level 2, node 2 is older":  {level: 2, olderNode: 2, want: "DISK_FULL"},
-		"level 2, node 3 is older":  {level: 2, olderNode: 3, want: "DISK_FULL"},
-		"level 2, another sentence": {level: 2, old: "the journal", with: "das Journal", want: "REFUSED"},
+		"level 2, another sentence": {level: 2, old: "the journal", with: "das Journal", want: "DISK_FULL"},
 		"level 3":                   {level: 3, want: "DISK_FULL"},
 		"level 3, another sentence": {level: 3, old: "the journal", with: "das Journal", want: "DISK_FULL"},
 		"level 3, another cause":    {level: 3, old: "\x01the journal", with: "\x63the journal", want: "REFUSED"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 3, step.Config{FileSize: 16 << 10, InitialLevel: test.level})
-			if test.olderNode != 0 {
-				c.restartAs(test.olderNode, 2)
-				c.pass(3 * second)
-			}
 			c.publish(1, "OK", "first")
 			c.replaceInFrames(test.old, test.with)
 			for _, r := range c.nodes {

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"pestle/broker/internal/client"
-	"pestle/broker/internal/cluster"
 	"pestle/broker/internal/consensus"
 	"pestle/broker/internal/replica"
 	"pestle/broker/journal"
@@ -108,14 +107,6 @@ func TestNewClustersStartAtTheHighestLevel(t *testing.T) {
 
 func TestLevel1WritesNothingNewAndLevel2Does(t *testing.T) {
 	c := newCluster(t, 3, step.Config{InitialLevel: 1})
-	c.carry = func(_ uint64, frames []step.Effect) []step.Effect {
-		for _, e := range frames {
-			if e.Data[1] != 3 {
-				t.Fatalf("a frame has version %d at level 1", e.Data[1])
-			}
-		}
-		return frames
-	}
 	c.fillFiles()
 	c.wantLevel(1)
 	for id := uint64(1); id <= 3; id++ {
@@ -317,20 +308,9 @@ func TestEveryNodeKnowsTheVersionsOfAll(t *testing.T) {
 	c := newCluster(t, 3, step.Config{InitialLevel: 1, Release: "1.0"})
 	c.disks[3].cfg.Release = "2.0\x1b[2J"
 	c.restartAs(3, 0)
-	// Node 1 acts as the old release 0.2.0, which announces neither feature levels nor a
-	// version.
-	c.carry = func(from uint64, frames []step.Effect) []step.Effect {
-		for i := range frames {
-			if f, err := cluster.DecodeFrame(frames[i].Data); err == nil && from == 1 {
-				f.Levels, f.Items = cluster.Levels{}, nil
-				frames[i].Data = f.Append(nil)
-			}
-		}
-		return frames
-	}
 	c.pass(2 * second)
 	want := []step.Release{
-		{Node: 1, Supported: 1, Prepared: 1, Reachable: true},
+		{Node: 1, Version: "1.0", Supported: state.MaxLevel, Prepared: 1, Reachable: true},
 		{Node: 2, Version: "1.0", Supported: state.MaxLevel, Prepared: 1, Reachable: true},
 		{Node: 3, Version: "2.0?[2J", Supported: state.MaxLevel, Prepared: 1, Reachable: true},
 	}

@@ -120,7 +120,7 @@ func TestSuspectJoinsNoBatch(t *testing.T) {
 func TestTimeoutsShrinkTheWindowOfPulls(t *testing.T) {
 	withPolicy(t, 1, `{"backoff": "0s"}`, func(c *relayRigs, at uint64) {
 		c.fill(100)
-		cl := c.nodes[at].dialAs(nsq.ClientConfig{MsgTimeoutMS: 1000, Capabilities: nsq.AllCapabilities})
+		cl := c.nodes[at].dialAs(nsq.ClientConfig{MsgTimeoutMS: 1000, Capabilities: nsq.AllCapabilities &^ (nsq.CapCauses | nsq.CapOrigin)})
 		cl.Subscribe("t", "ch")
 		c.pass(200 * step.Millisecond)
 		var sizes []int

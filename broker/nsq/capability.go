@@ -21,9 +21,8 @@ const (
 	CapOrigin                            // each message has an Origin
 	CapAuth                              // the response to IDENTIFY asks for AUTH whenever the server accepts it
 
-	// AllCapabilities holds those of release 0.4.0. It does not grow, because a server that offers
-	// it would then promise what it does not implement.
-	AllCapabilities = CapPing<<1 - 1
+	// AllCapabilities holds every capability.
+	AllCapabilities = CapAuth<<1 - 1
 )
 
 // capabilityNames returns the names in the order of their bits.

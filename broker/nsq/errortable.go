@@ -80,7 +80,6 @@ var errorTable = []ErrorInfo{
 	{Code: "UNSUPPORTED_CONTENT_ENCODING", Status: 415, Meaning: "The body has an encoding other than gzip."},
 	{Code: "TOPIC_FULL", Status: 429, Retry: true, Meaning: "The topic has reached its `max_length`."},
 	{Code: "TOO_MANY_BACKUPS", Status: 429, Retry: true, Meaning: "The node is serving as many backups as it allows."},
-	{Code: "OLDER_RELEASE", Status: 501, Meaning: "Another node runs a release that cannot answer."},
 	{Code: "READ_ONLY_DEGRADED", Status: 503, Retry: true, Meaning: "The node cannot reach a majority. Wait, or try another node."},
 	{Code: "NOT_READY", Status: 503, Retry: true, Meaning: "The node is still starting or catching up."},
 	{Code: "EXITING", Status: 503, Retry: true, Meaning: "The node is stopping."},

@@ -34,7 +34,6 @@ type engine struct {
 	segments    *segmentTimes
 	watchdog    *watchdog
 	peers       *peer.Transport
-	oldPeers    oldPeers
 }
 
 func newEngine(cfg *Config) *engine {
@@ -60,7 +59,7 @@ func (s *engine) recover(ctx context.Context, advertised step.Advertised, regist
 		return nil, err
 	}
 	l := &loop{
-		clock: s.cfg.Clock, log: s.cfg.Log, mail: s.mail, poller: s.poller, disk: s.disk, peers: s.peers, oldPeers: &s.oldPeers, ready: s.ready, segments: s.segments,
+		clock: s.cfg.Clock, log: s.cfg.Log, mail: s.mail, poller: s.poller, disk: s.disk, peers: s.peers, ready: s.ready, segments: s.segments,
 		conns: map[step.ConnID]*conn{}, replies: map[step.RequestID]chan<- step.Reply{}, watchdog: s.watchdog,
 	}
 	var err error
@@ -75,10 +74,6 @@ func (s *engine) recover(ctx context.Context, advertised step.Advertised, regist
 
 // deliverFrame puts a frame from another node into the event loop's queue.
 func (s *engine) deliverFrame(f *peer.Frame) {
-	if s.oldPeers.refuses(f, s.cfg.Clock, s.cfg.Log) {
-		f.Release()
-		return
-	}
 	s.mail.Put(message{event: step.Event{Kind: step.EvTold, Data: f.Data}, frame: f})
 }
 

@@ -7,10 +7,9 @@ import "pestle/broker/step"
 const MaxBody = 64 << 20
 
 // tickFor returns the interval of Raft ticks, in ns, for a node that accepts publishes of the
-// given size. Heartbeats wait while such an entry is copied, and while it is sent to a node of
-// 0.8.0 or earlier, so the election timeout of 16 ticks must outlast that. The default suffices
-// up to 8 MiB. Each doubling adds as much again, which gives 1.6 s for 64 MiB: enough to reach
-// two followers at 1 Gbit/s.
+// given size. Heartbeats wait while such an entry is copied, so the election timeout of 16 ticks
+// must outlast that. The default suffices up to 8 MiB. Each doubling adds as much again, which
+// gives 1.6 s for 64 MiB.
 func tickFor(largest int64) int64 {
 	usual := step.Config{}.WithDefaults().Tick
 	tick := usual

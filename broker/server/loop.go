@@ -95,7 +95,6 @@ type loop struct {
 	watchdog *watchdog
 	steps    atomic.Uint64 // incremented before and after each turn, for the watchdog
 	peers    *peer.Transport
-	oldPeers *oldPeers
 	ready    chan struct{} // closed once the core is ready to serve clients
 
 	registration *registration
@@ -373,9 +372,7 @@ func (l *loop) applyEffects(now step.Time) (done bool, err error) {
 		case step.FxRead:
 			l.disk.Reads.Put(*e)
 		case step.FxTell:
-			if !l.oldPeers.has(e.Node, now.Mono) {
-				l.peers.Tell(e.Node, e.Text, e.Data, e.Others...)
-			}
+			l.peers.Tell(e.Node, e.Text, e.Data, e.Others...)
 		case step.FxAuthenticate, step.FxDenied:
 			l.accessEffect(e)
 		case step.FxReply:

@@ -63,8 +63,7 @@ const (
 )
 
 // awaitCatchUp sets s.caughtUp once the node has had, in each group, everything that the group had
-// committed. A follower cannot see that in its leader's heartbeats, so it commits a barrier, which
-// works with leaders of every release.
+// committed. A follower cannot see that in its leader's heartbeats, so it commits a barrier.
 func (s *httpAPI) awaitCatchUp() {
 	select {
 	case <-s.engine.ready:
@@ -143,17 +142,5 @@ func (s *httpAPI) canStop(r *http.Request) (any, error) {
 
 // survey returns the progress that the members have reported since the given tick.
 func (s *httpAPI) survey(ctx context.Context, after uint64) ([]step.Progress, error) {
-	type result struct {
-		reports []step.Progress
-		older   []uint64
-	}
-	found, err := inspect(ctx, s.engine, func(c *core.Core) (r result) {
-		r.reports, r.older = c.Survey(after)
-		return r
-	})
-	if len(found.older) > 0 {
-		err = &httpError{http.StatusNotImplemented, brokerapi.CodeOlderRelease, fmt.Sprintf(
-			"node %d runs an older release, which does not report its progress to this node; run pestle cluster can-stop, which asks each node", found.older[0])}
-	}
-	return found.reports, err
+	return inspect(ctx, s.engine, func(c *core.Core) []step.Progress { return c.Survey(after) })
 }

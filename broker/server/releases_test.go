@@ -3,16 +3,13 @@ package server
 import (
 	"bytes"
 	"encoding/binary"
-	"fmt"
 	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"pestle/broker/internal/peer"
 	"pestle/broker/internal/released"
 	"pestle/broker/journal"
 	"pestle/broker/nsq"
@@ -104,31 +101,5 @@ func TestNSQDFilesNextToAJournalGiveAWarning(t *testing.T) {
 	}
 	if !strings.Contains(log.String(), `level=WARN msg="the data directory also contains files written by nsqd`) {
 		t.Errorf("the log has no warning:\n%s", &log)
-	}
-}
-
-func TestOldPeerIsReportedOnceAMinute(t *testing.T) {
-	var out bytes.Buffer
-	var old oldPeers
-	log, clock := slog.New(slog.NewTextHandler(&out, nil)), &manualClock{}
-	for range 90 {
-		for from := range uint64(2) {
-			if !old.refuses(&peer.Frame{From: from + 2, Data: []byte("P\x01…")}, clock, log) {
-				t.Fatal("a frame of release 0.1.0 was accepted")
-			}
-		}
-		if old.refuses(&peer.Frame{From: 4, Data: []byte("P\x03…")}, clock, log) {
-			t.Fatal("a current frame was refused")
-		}
-		clock.advance(time.Second)
-	}
-	for from, want := range map[int]int{2: 2, 3: 2, 4: 0} {
-		if got := strings.Count(out.String(), fmt.Sprintf("peer=%d ", from)); got != want {
-			t.Errorf("node %d was reported %d times in 90 s, want %d", from, got, want)
-		}
-	}
-	old.refuses(&peer.Frame{From: 3, Data: []byte("P\x03…")}, clock, log)
-	if now := clock.Now().Mono; !old.has(2, now) || old.has(3, now) || old.has(4, now) {
-		t.Error("frames must be withheld from node 2 only, since node 3 was upgraded")
 	}
 }

@@ -57,9 +57,6 @@ type Thresholds struct {
 	MaxPeekBytes    int // Bytes of messages in one page of a peek.
 	MaxReadBytes    int // Bytes of messages in one response to ReqRead.
 	ManyTopics      int // Topics above which statistics are collected over several steps.
-
-	// MaxMoveBytes has no effect. The window of a group limits the bytes of its dead letters.
-	MaxMoveBytes int
 }
 
 // GuardCounts counts how often each threshold, and each check for a rare state, has decided something.

@@ -1305,7 +1305,7 @@ components:
         body: {type: [string, "null"], contentEncoding: base64, description: "base64-encoded in the JSON"}
         key: {type: string}
         headers: {type: object, additionalProperties: {type: string}}
-        id: {type: string, description: "older releases omit it"}
+        id: {type: string}
     Lookup:
       type: object
       required: [channels, producers]
@@ -1320,10 +1320,10 @@ components:
         address: {type: string}
         learner: {type: boolean, description: "the node replicates the log but cannot vote yet"}
         pending_messages: {type: integer, format: int64, description: "upper bound on the messages that it still has to copy for its current snapshots"}
-        version: {type: string, description: "also empty for release 0.2.0, which announces none"}
+        version: {type: string, description: "empty until the node has announced it"}
         supported_level: {type: integer, format: int64, description: "highest feature level of the member's release"}
         prepared_level: {type: integer, format: int64, description: "feature level that a release needs to open the member's data"}
-        tcp_address: {type: string, description: "host:port for clients; release 0.2.0 announces none"}
+        tcp_address: {type: string, description: "host:port for clients"}
         http_address: {type: string}
         https_address: {type: string}
         serving: {type: boolean, description: "the member is alive and takes new clients"}

@@ -18,9 +18,6 @@ const (
 	conflictPrefix = "cannot form a cluster: " // starts the health of a node whose peers disagree about the cluster
 )
 
-// CodeOlderRelease is the error of GET /can-stop if a member's release is too old to take part.
-const CodeOlderRelease = "OLDER_RELEASE"
-
 // MetadataGroup is the number of the Raft group that holds the members, topics and channels.
 const MetadataGroup = 0
 
@@ -64,11 +61,11 @@ type MemberStatus struct {
 
 	// The remaining fields are what the queried node last heard from the member. They are
 	// zero if it has heard nothing since it started.
-	Version        string `json:"version"`         // also empty for release 0.2.0, which announces none
+	Version        string `json:"version"`         // empty until the node has announced it
 	SupportedLevel int    `json:"supported_level"` // highest feature level of the member's release
 	PreparedLevel  int    `json:"prepared_level"`  // feature level that a release needs to open the member's data
 
-	TCPAddress   string `json:"tcp_address,omitempty"` // host:port for clients; release 0.2.0 announces none
+	TCPAddress   string `json:"tcp_address,omitempty"` // host:port for clients
 	HTTPAddress  string `json:"http_address,omitempty"`
 	HTTPSAddress string `json:"https_address,omitempty"`
 	Serving      bool   `json:"serving,omitempty"` // the member is alive and takes new clients

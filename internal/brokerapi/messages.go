@@ -54,7 +54,7 @@ type LogMessage struct {
 
 	Key     *string           `json:"key,omitempty"`
 	Headers map[string]string `json:"headers,omitempty"`
-	ID      string            `json:"id,omitempty"` // older releases omit it
+	ID      string            `json:"id,omitempty"`
 }
 
 // Seek is the response to /channel/seek, and to the creation of a channel with "start".

@@ -256,14 +256,14 @@ func (v *visit) timeoutFor(n *node) time.Duration {
 // identityIn asks a Pestle node who the visitor is.
 func (v *visit) identityIn(f *fleet) (who identity) {
 	if c := find(f.clusters, func(c *cluster) bool { return c.status != nil }); c != nil {
-		_ = v.get(c.entry.address, "/whoami", nil, &who) // an older release has no such route, and no access control
+		_ = v.get(c.entry.address, "/whoami", nil, &who) // without an answer, the visitor is shown as anonymous
 	}
 	return who
 }
 
 func (v *visit) fetchStats(n *node, query brokerapi.StatsQuery) (*brokerapi.Stats, error) {
 	if !n.located {
-		return nil, errors.New("it has not announced its HTTP address; release 0.2.0 never does")
+		return nil, errors.New("it has not announced its HTTP address")
 	}
 	stats := &brokerapi.Stats{}
 	if err := v.getWithin(v.timeoutFor(n), n.address, "/stats", query.Values(), stats); err != nil {

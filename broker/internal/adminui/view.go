@@ -246,18 +246,10 @@ func describeNode(c *cluster, n *node, index int, groups []groupView) nodeView {
 	heard := slices.ContainsFunc(groups, func(g groupView) bool {
 		return slices.ContainsFunc(g.Replicas, func(r replicaView) bool { return r.Node == n.key && r.Active })
 	})
-	if m.Serving || heard || denied(n.err) || c.connectedToUnannounced(n) {
+	if m.Serving || heard || denied(n.err) {
 		out.State = "unreachable"
 	}
 	return out
-}
-
-// connectedToUnannounced reports whether a member announces nothing about itself, like release
-// 0.2.0, but has an open connection from the node that answered. While such members lead the
-// groups, no leader can be asked about them.
-func (c *cluster) connectedToUnannounced(n *node) bool {
-	return !n.located && c.status != nil && c.status.PeerTLS != nil &&
-		slices.ContainsFunc(c.status.PeerTLS.Links, func(l brokerapi.LinkStatus) bool { return l.Node == n.member.ID && l.Outgoing != "down" })
 }
 
 // groups describes each group as its leader sees it.

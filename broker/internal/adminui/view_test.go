@@ -110,24 +110,6 @@ func TestOtherNodesStandInForTheOnlySeed(t *testing.T) {
 	}
 }
 
-// Nodes 2 to 4 run release 0.2.0, and node 2 leads. Node 4 has stopped.
-func TestNodesOfAnOlderReleaseAreNotDown(t *testing.T) {
-	groups := []object{{"group": 0, "role": "follower", "term": 1, "lead": 2}}
-	upgraded := startFake(t, func(path string) any {
-		return object{
-			"/stats": object{"node": 1, "health": "OK", "groups": groups},
-			"/cluster": object{
-				"node": 1, "health": "OK", "groups": groups, "members": []object{{"id": 1, "serving": true}, {"id": 2}, {"id": 3}, {"id": 4}},
-				"peer_tls": object{"links": []object{{"node": 2, "outgoing": "plaintext"}, {"node": 3, "outgoing": "plaintext"}, {"node": 4, "outgoing": "down"}}},
-			},
-		}[path]
-	})
-	got := viewOf(t, uiFor(adminui.Config{}, upgraded.address()), "")
-	if want := "[{up} {unreachable} {unreachable} {down}]"; fmt.Sprint(got.Nodes) != want {
-		t.Errorf("got %v, want %s", got.Nodes, want)
-	}
-}
-
 // fakeNSQD has the topics t0, t1 and so on. Topic number n has a channel with depth n.
 func fakeNSQD(t *testing.T, count int) *fake {
 	var topics []object

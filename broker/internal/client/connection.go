@@ -57,7 +57,7 @@ func (c *connections) Opened(now step.Time, ev step.Event) {
 		heard: now.Mono, connected: now.Wall,
 	}
 	cn.Client = cn
-	cn.session.Offer(nsq.AllCapabilities | nsq.CapCauses | nsq.CapOrigin | nsq.CapAuth)
+	cn.session.Offer(nsq.AllCapabilities)
 	c.Conns[ev.Conn] = cn
 	c.startHeartbeat(now, cn)
 }

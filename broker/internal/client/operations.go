@@ -29,9 +29,9 @@ type operations struct {
 	unanswered *int64 // Clients.Unanswered
 }
 
-// RefuseWaitingWith fails every operation that is waiting for a topic or channel, because an
+// RefuseWaiting fails every operation that is waiting for a topic or channel, because an
 // entry that would create one was refused.
-func (c *operations) RefuseWaitingWith(why proposal.Refusal, fx *step.Effects) {
+func (c *operations) RefuseWaiting(why proposal.Refusal, fx *step.Effects) {
 	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
 		for _, op := range c.takeWaiting(name) {
 			c.refuse(op, why, fx)

@@ -9,7 +9,7 @@ import (
 )
 
 // A node tells its peers where clients can reach it, so that any node can answer lookups. The
-// addresses follow the version in the body of a Hello, where release 0.2.0 ignores them:
+// addresses follow the version in the body of a Hello:
 //
 //	whether the node takes new clients, 1 byte
 //	length and bytes of the host · length and bytes of the machine's name

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -22,14 +23,21 @@ import (
 //	from · sender's instance number, 8 bytes
 //	to · receiver's instance number as the sender has durably recorded it, 8 bytes; 0 if unknown
 //	length and bytes of the sender's address
-//	flags: 1 if the sender knows that the cluster has started, 2 if it cannot create its next journal file, 4 if it will need that file soon, 8 if it is behind in some group, 16 if it understands Piece and Mark; bits 8 to 31 hold its Levels
+//	flags: 1 if the sender knows that the cluster has started, 2 if it cannot create its next journal file, 4 if it will need that file soon, 8 if it is behind in some group, 16 always (see sinceRelease090); bits 8 to 31 hold its Levels
 //	items, each: kind, 1 byte · length · bytes
 //	CRC-32C of all preceding bytes, 4 bytes
 const (
-	frameMagic    = 'P'
-	frameVersion  = 3
-	frameVersion2 = 4 // Used instead of frameVersion once the cluster's feature level is above 1.
+	frameMagic      = 'P'
+	frameVersion    = 4
+	minFrameVersion = 3 // Has the same layout. Release 0.9.0 sends it at feature level 1.
+
+	// sinceRelease090 is the flag that only release 0.9.0 and later ones set. Earlier ones know
+	// neither Piece nor Mark.
+	sinceRelease090 = 16
 )
+
+// ErrOldRelease is the error for a frame from a release older than 0.9.0.
+var ErrOldRelease = errors.New("the frame is from a release older than 0.9.0")
 
 // The kinds of items in a frame, each with the fields of its body. Hello, Welcome and
 // Retired concern node identity, which this package manages.
@@ -47,8 +55,8 @@ const (
 	// incarnation, 8 bytes · ticket (the proposal's ID) · kind, 1 byte · whether it may use
 	// reserved disk space, 1 byte · payload.
 	Forward = 3
-	// Taken is the response to Forward: group · term · sequence number · incarnation, 8
-	// bytes · reason for the refusal, empty if the proposal was accepted.
+	// Taken accepts a Forward: group · term · sequence number · incarnation, 8
+	// bytes.
 	Taken = 4
 	// Fetch requests stored messages: group · partition · first offset · end offset
 	// (exclusive) · maximum bytes · one extra byte if unreadable messages are wanted too.
@@ -76,11 +84,10 @@ const (
 	// Relay carries a segment of a session between a consumer's node and a group's leader,
 	// from feature level 2 on: group · segment (see package relay).
 	Relay = 13
-	// Refused replaces Taken for a refusal, from feature level 3 on: group · term · sequence
+	// Refused refuses a Forward: group · term · sequence
 	// number · incarnation, 8 bytes · cause (see proposal.Cause), 1 byte · text.
 	Refused = 14
-	// AskProgress requests a Progress. It is sent only to a node whose release supports feature
-	// level 3, at any level of the cluster: sender's incarnation, 8 bytes · sender's tick.
+	// AskProgress requests a Progress. Its fields are: sender's incarnation, 8 bytes · sender's tick.
 	AskProgress = 15
 	// Progress is the response to AskProgress: the fields of the request · a step.Progress
 	// (see consensus.appendProgress).
@@ -143,7 +150,7 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 	slices.Sort(due)
 	for _, to := range due {
 		address, others := p.addressesOf(to)
-		if address == "" || p.cannotRead(to) { // Drop the items so that they do not pile up. Important ones are resent.
+		if address == "" { // Drop the items so that they do not pile up. Important ones are resent.
 			delete(p.out, to)
 			continue
 		}
@@ -158,7 +165,7 @@ func (p *Peers) Flush(begun bool, fx *step.Effects) {
 			fx.Frames = Frame{
 				Cluster: p.Identity.Cluster, From: p.Config.Node, Instance: p.Identity.Instance,
 				To: to, Known: p.InstanceOf(to), Address: p.AddressOf(p.Config.Node), Begun: begun, Full: p.writer.Why != "", Short: p.writer.Short(), Behind: p.Behind, Items: items[:n],
-				Levels: p.levels(), Paced: true,
+				Levels: p.levels(),
 			}.Append(fx.Frames)
 			fx.Add(step.Effect{Kind: step.FxTell, Node: to, Text: address, Others: others, Data: slices.Clip(fx.Frames[from:])})
 			items = items[n:]
@@ -213,7 +220,6 @@ type Frame struct {
 	Begun          bool
 	Full, Short    bool
 	Behind         bool
-	Paced          bool
 	Levels         Levels
 	Items          []byte
 }
@@ -221,18 +227,22 @@ type Frame struct {
 // Append appends the frame's encoding to data.
 func (f Frame) Append(data []byte) []byte {
 	from := len(data)
-	data = append(slices.Grow(data, 64+len(f.Items)), frameMagic, f.Levels.version())
+	data = append(slices.Grow(data, 64+len(f.Items)), frameMagic, frameVersion)
 	data = binary.LittleEndian.AppendUint64(data, f.Cluster)
 	data = binary.LittleEndian.AppendUint64(codec.AppendUint(data, f.From), f.Instance)
 	data = binary.LittleEndian.AppendUint64(codec.AppendUint(data, f.To), f.Known)
-	data = append(codec.AppendUint(codec.AppendWord(data, f.Address), codec.Bit(f.Begun)|codec.Bit(f.Full)<<1|codec.Bit(f.Short)<<2|codec.Bit(f.Behind)<<3|codec.Bit(f.Paced)<<4|f.Levels.flags()), f.Items...)
+	data = append(codec.AppendUint(codec.AppendWord(data, f.Address), codec.Bit(f.Begun)|codec.Bit(f.Full)<<1|codec.Bit(f.Short)<<2|codec.Bit(f.Behind)<<3|sinceRelease090|f.Levels.flags()), f.Items...)
 	return binary.LittleEndian.AppendUint32(data, crc32.Checksum(data[from:], crc32.MakeTable(crc32.Castagnoli)))
 }
 
-// DecodeFrame decodes a frame that Frame.Append encoded.
+// DecodeFrame decodes a frame that Frame.Append encoded. With ErrOldRelease, it returns as much of
+// the header as it could read.
 func DecodeFrame(in []byte) (Frame, error) {
-	if len(in) < 2+4 || in[0] != frameMagic || in[1] != frameVersion && in[1] != frameVersion2 {
-		return Frame{}, fmt.Errorf("not a frame of version %d or %d; the peer may run an incompatible release", frameVersion, frameVersion2)
+	if len(in) < 2+4 || in[0] != frameMagic || in[1] > frameVersion {
+		return Frame{}, fmt.Errorf("not a frame of version %d; the peer may run an incompatible release", frameVersion)
+	}
+	if in[1] < minFrameVersion {
+		return Frame{}, ErrOldRelease
 	}
 	body, sum := in[:len(in)-4], binary.LittleEndian.Uint32(in[len(in)-4:])
 	if sum != crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)) {
@@ -243,10 +253,12 @@ func DecodeFrame(in []byte) (Frame, error) {
 	flags := d.Uint()
 	f.Begun, f.Full, f.Short, f.Items = flags&1 != 0, flags&2 != 0, flags&4 != 0, d.In
 	f.Behind = flags&8 != 0
-	f.Paced = flags&16 != 0
 	f.Levels = levelsOf(flags)
 	if d.Err == nil && (f.From == 0 || f.Instance == 0) {
 		d.Fail(fmt.Errorf("the frame has no sender ID or instance number"))
+	}
+	if d.Err == nil && flags&sinceRelease090 == 0 {
+		return f, ErrOldRelease
 	}
 	return f, d.Err
 }

@@ -14,8 +14,8 @@ import (
 // members of a cluster detect that their flags differ, and lets a joining node find the
 // current voters.
 //
-// It is the body of a Welcome item at the start of a frame. Releases that predate it ignore
-// that body. A node that is not bootstrapped starts every frame with one, and a
+// It is the body of a Welcome item at the start of a frame.
+// A node that is not bootstrapped starts every frame with one, and a
 // bootstrapped node responds with its own. The encoding is: isNew, 1 byte · groups ·
 // pending · number of members, each: ID · length and bytes of the address · the cluster's
 // number, 1 byte, unless it is 0.

@@ -22,8 +22,7 @@ import (
 // There is no coordinator, so the upgrade continues by itself after any crash. A node that
 // was rolled back before it prepared keeps working, and holds up the second phase.
 
-// Levels holds the feature levels that a node announces in each of its frames. They are
-// sent in flag bits that the old release 0.2.0 leaves zero, so zero means level 1.
+// Levels holds the feature levels that a node announces in each of its frames.
 type Levels struct {
 	Supported state.Level // The highest level that the node's release supports.
 	Prepared  state.Level // The level whose formats the node has durably agreed to accept.
@@ -37,16 +36,6 @@ func (l Levels) flags() uint64 {
 
 func levelsOf(flags uint64) Levels {
 	return Levels{Supported: state.Level(flags >> 8), Prepared: state.Level(flags >> 16), Active: state.Level(flags >> 24)}
-}
-
-// version returns the version byte of a frame with these levels. Above feature level 1, it
-// returns a version that the old release 0.2.0 drops, so that such a node never receives
-// an entry that it cannot apply. Both versions have the same layout.
-func (l Levels) version() byte {
-	if l.Active > state.Level1 {
-		return frameVersion2
-	}
-	return frameVersion
 }
 
 // release is what a node has last heard about a peer's software.
@@ -164,7 +153,7 @@ func (p *Peers) acceptLevels(f Frame, fx *step.Effects) bool {
 	r.warned = problem != ""
 	p.releases[f.From] = r
 	if problem != "" {
-		if r.Supported > 0 && r.Supported < p.Meta.Level {
+		if r.Supported < p.Meta.Level {
 			p.Send(f.From, Welcome, nil) // The response carries this node's feature levels, so the peer can log the problem too.
 		}
 		return false
@@ -178,11 +167,11 @@ func (p *Peers) acceptLevels(f Frame, fx *step.Effects) bool {
 // and what to do about it. It returns empty strings if they can work together.
 func (p *Peers) incompatibility(node uint64, l Levels) (problem, advice string) {
 	const format = "the cluster is at feature level %d, but the release of node %d supports only level %d"
-	switch supported := max(l.Supported, state.Level1); {
+	switch {
 	case l.Active > p.Supported():
 		return fmt.Sprintf(format, l.Active, p.Config.Node, p.Supported()), "restart this node with the release that the other nodes run"
-	case p.Meta.Level > supported:
-		return fmt.Sprintf(format, p.Meta.Level, node, supported), fmt.Sprintf("restart node %d with the release that this node runs", node)
+	case p.Meta.Level > l.Supported:
+		return fmt.Sprintf(format, p.Meta.Level, node, l.Supported), fmt.Sprintf("restart node %d with the release that this node runs", node)
 	}
 	return "", ""
 }
@@ -199,17 +188,9 @@ func (p *Peers) Outdated() string {
 	return ""
 }
 
-// cannotRead reports whether a peer is known to run a release that would drop this node's
-// frames as malformed.
-func (p *Peers) cannotRead(node uint64) bool {
-	r, heard := p.releases[node]
-	return heard && r.Supported == 0 && p.Meta.Level > state.Level1
-}
-
 // announce sends this node's version and feature levels to all members, periodically and
 // whenever the levels change. Any node must be able to report the versions of all, and
-// followers exchange no other frames. The old release 0.2.0 ignores the version and
-// responds with a Welcome.
+// followers exchange no other frames.
 func (p *Peers) announce() {
 	now := p.levels()
 	if !p.Recovered || !p.Identity.Born || now == p.announced && p.Ticks-p.announcedAt < announceTicks {
@@ -266,7 +247,7 @@ func (p *Peers) ReleaseOf(node uint64) step.Release {
 	}
 	return step.Release{
 		Node: node, Version: r.version, Reachable: p.Reachable(node),
-		Supported: max(r.Supported, state.Level1), Prepared: max(r.Prepared, state.Level1),
+		Supported: r.Supported, Prepared: max(r.Prepared, state.Level1),
 		Advertised: r.Advertised, Serving: r.serving && !r.warned && (node == p.Config.Node || p.Now.Mono-r.heardAt < listedTicks*p.Config.Tick),
 	}
 }

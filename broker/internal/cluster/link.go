@@ -16,7 +16,7 @@ import (
 // waits here, in one fair lane for each Stream. Control items never wait here.
 //
 // The sender learns what has arrived by putting a Mark between its items, which the receiver answers with
-// a Receipt. A peer of release 0.8.0 or earlier knows neither, so its link has no window.
+// a Receipt.
 
 const (
 	linkSpare     = 16 << 10 // Bytes that a link may always have under way.
@@ -48,8 +48,7 @@ func (s Stream) key() uint64 { return uint64(s.Group)<<8 | uint64(s.Kind) }
 
 // link is the state of the data that this node exchanges with one peer.
 type link struct {
-	node  uint64
-	paced bool // The peer understands Piece and Mark.
+	node uint64
 
 	waiting flow.Queue[*waitingItem]
 	window  flow.Window
@@ -142,9 +141,6 @@ func (p *Peers) NoteLate(to uint64, waited int64) {
 	l.lateBy = waited
 }
 
-// SendsReceipts reports whether a node answers a Mark, so that the delay of its link is known.
-func (p *Peers) SendsReceipts(node uint64) bool { return p.linkTo(node).paced }
-
 // DelayTicks returns the time for which the link to a node may delay an item and its response.
 func (p *Peers) DelayTicks(to uint64) int {
 	l := p.linkTo(to)
@@ -163,9 +159,6 @@ func (p *Peers) pieceBytes(l *link) int {
 }
 
 func (p *Peers) windowOf(l *link) int64 {
-	if !l.paced {
-		return maxLinkWindow
-	}
 	return min(l.window.Size(p.Now.Mono, p.limitsOf(l)), maxLinkWindow)
 }
 
@@ -177,28 +170,23 @@ func (p *Peers) isOpen(l *link) bool {
 	return l.underWay < p.windowOf(l)
 }
 
-func (p *Peers) fitsInPiece(l *link, size int) bool { return !l.paced || size <= p.pieceBytes(l) }
-
 // takesAtOnce reports whether an item need not wait. It may pass other streams only while the window is far from full.
 func (p *Peers) takesAtOnce(l *link, s Stream, size int) bool {
 	if l.waiting.Len() > 0 && (l.waiting.Has(s.key()) || 2*l.underWay > p.windowOf(l)) {
 		return false
 	}
-	return p.isOpen(l) && p.fitsInPiece(l, size)
+	return p.isOpen(l) && size <= p.pieceBytes(l)
 }
 
 // sendOn adds a data item to the next frame, and counts it against the link's window.
 func (p *Peers) sendOn(l *link, kind byte, size int, body func(dst []byte) []byte) {
-	if l.paced && l.underWay <= probeBytes-idBytes && size > linkSpare/2 && p.Ticks >= l.nextProbe {
+	if l.underWay <= probeBytes-idBytes && size > linkSpare/2 && p.Ticks >= l.nextProbe {
 		p.probe(l)
 	}
 	before := len(p.out[l.node])
 	p.Compose(l.node, kind, size, body)
 	size = len(p.out[l.node]) - before
 	l.sentNow += size
-	if !l.paced {
-		return
-	}
 	p.count(l, size)
 	if l.open.bytes >= int64(p.pieceBytes(l)) {
 		p.sendMark(l)
@@ -278,10 +266,6 @@ func (p *Peers) noteFrame(l *link, f Frame) {
 	if len(f.Items) >= minPiece {
 		l.busyAt = p.Ticks
 	}
-	if l.paced && !f.Paced { // The peer was restarted with an older release.
-		l.giveUp()
-	}
-	l.paced = f.Paced
 }
 
 // giveUp drops the link's data. The senders repeat what is still needed.

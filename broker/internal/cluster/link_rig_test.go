@@ -27,7 +27,6 @@ type item struct {
 // linkEnd is the Peers of one node, with the items that it has received.
 type linkEnd struct {
 	*Peers
-	old   bool         // The node's frames lack the flag Paced, as those of release 0.8.0 do.
 	items []item       // Items for the layers above, in the order of their completion.
 	seen  map[byte]int // Number of the items in frames, by kind.
 }
@@ -87,7 +86,6 @@ func (r *linkRig) carry(from, to *linkEnd) {
 		if err != nil {
 			r.t.Fatal(err)
 		}
-		f.Paced = f.Paced && !from.old
 		copies := 1
 		if r.copies != nil {
 			copies = r.copies(f)

@@ -67,7 +67,6 @@ func TestReceiptForAnEarlierIncarnationConfirmsNothing(t *testing.T) {
 	r.send(appends, longBody('a'))
 	r.carry(r.sender, r.receiver) // The receipts are still to be sent.
 	r.sender = newLinkEnd(senderID, 101)
-	r.sender.linkTo(receiverID).paced = true
 	r.send(appends, longBody('b'))
 	r.cut()
 	r.carry(r.sender, r.receiver)
@@ -124,41 +123,10 @@ func TestSlowLinkThatDeliversIsNotGivenUp(t *testing.T) {
 	r.wantItems(item{Raft, longBody('a')})
 }
 
-func TestOldPeerGetsNoPieceOrMark(t *testing.T) {
-	for name, before := range map[string]func(*linkRig){
-		"before it is heard": func(r *linkRig) { r.sender = newLinkEnd(senderID, 101) },
-		"from the start": func(r *linkRig) {
-			r.sender = newLinkEnd(senderID, 101)
-			r.receiver.old = true
-			r.greet()
-		},
-		"after a downgrade during an item": func(r *linkRig) {
-			r.send(appends, longBody('a'))
-			r.run(1)
-			r.receiver = newLinkEnd(receiverID, 201)
-			r.receiver.old = true
-			r.greet()
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := newLinkRig(t)
-			before(r)
-			r.send(appends, longBody('b'))
-			r.send(appends, longBody('c'))
-			r.run(2 * markTicks)
-			r.wantItems(item{Raft, longBody('b')}, item{Raft, longBody('c')})
-			if seen := r.receiver.seen; seen[Piece]+seen[Mark] > 0 {
-				t.Errorf("the peer has got %d pieces and %d marks", seen[Piece], seen[Mark])
-			}
-		})
-	}
-}
-
 func TestMiscountedFindsAWrongTotal(t *testing.T) {
 	for name, damage := range map[string]func(*link){
 		"bytes under way":     func(l *link) { l.underWay++ },
 		"a forgotten mark":    func(l *link) { l.marks = l.marks[1:] },
-		"an old peer":         func(l *link) { l.paced = false },
 		"an overlong item":    func(l *link) { l.partial = []partialItem{{size: 1, body: []byte("ab")}} },
 		"too many unfinished": func(l *link) { l.partial = make([]partialItem, maxPartialItems+1) },
 	} {

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"errors"
+
 	"pestle/broker/internal/flow"
 	"pestle/broker/internal/replica"
 	"pestle/broker/internal/storage"
@@ -45,9 +47,6 @@ type Peers struct {
 	lastID    uint64        // See nextID.
 	sendLater step.Deadline // Fires when the data that a step's budget has left may be sent.
 
-	// Deprecated: SlowCommits has no effect.
-	SlowCommits bool
-
 	sentLargeAt uint64 // Tick at which Flush last needed a large buffer.
 }
 
@@ -79,8 +78,7 @@ func (p *Peers) IsFull(node uint64) bool {
 	return p.Full[node] || node == p.Config.Node && p.writer.Why != ""
 }
 
-// IsBehind reports whether another node is behind in some group. A node of release 0.7.0 or earlier
-// reports only the messages that it has to fetch.
+// IsBehind reports whether another node is behind in some group, or has messages to fetch.
 func (p *Peers) IsBehind(node uint64) bool { return p.behind[node] || p.Pending(node) > 0 }
 
 // Others returns the number of active voters, excluding this node and the nodes in without.
@@ -98,6 +96,10 @@ func (p *Peers) Others(voters []uint64, without map[uint64]bool) (n int) {
 // because senders retry. Receive may put this node into quarantine.
 func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byte) {
 	f, err := DecodeFrame(data)
+	if errors.Is(err, ErrOldRelease) {
+		p.reportOldRelease(f, fx)
+		return 0, nil
+	}
 	if err != nil {
 		fx.Warn("dropped a malformed peer frame", step.Err(err))
 		return 0, nil
@@ -142,6 +144,15 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 		p.addVoucher(f.From, fx)
 	}
 	return f.From, f.Items
+}
+
+// reportOldRelease logs from time to time that a frame's sender is too old to share a cluster with
+// this node. The sender is node 0 if the frame's header cannot be read.
+func (p *Peers) reportOldRelease(f Frame, fx *step.Effects) {
+	if p.shouldWarn(f.From) {
+		fx.Error("ignoring a peer that runs a release older than 0.9.0", step.Int("peer", f.From), step.String("address", f.Address),
+			step.Advice("upgrade every node to 0.9.0 first, or stop all nodes and start each with this release"))
+	}
 }
 
 // EnterQuarantine stops this node from taking part in the cluster. The node still responds

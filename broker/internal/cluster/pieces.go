@@ -65,7 +65,7 @@ func (p *Peers) priceOf(l *link, s Stream) int {
 func (p *Peers) sendNext(l *link) {
 	lane := l.waiting.Next()
 	x := lane.First()
-	if x.sent == 0 && p.fitsInPiece(l, x.size) {
+	if x.sent == 0 && x.size <= p.pieceBytes(l) {
 		l.waiting.Charge(x.size * p.priceOf(l, x.stream))
 		l.waiting.Shift(lane)
 		p.sendOn(l, x.stream.Kind, x.size, x.appendTo)

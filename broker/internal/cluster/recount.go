@@ -25,9 +25,6 @@ func (l *link) miscounted() string {
 	if unconfirmed != l.underWay {
 		return fmt.Sprintf("%d bytes have no receipt, but %d count as under way", unconfirmed, l.underWay)
 	}
-	if !l.paced && l.underWay != 0 {
-		return fmt.Sprintf("%d bytes wait for a receipt from a peer that sends none", l.underWay)
-	}
 	waiting := 0
 	for range l.waiting.All() {
 		waiting++

@@ -58,22 +58,12 @@ type Above interface {
 	Repaired(s *Replica)
 	// Refused is called when a proposal is in no log and never will be. Its waiters have
 	// already been notified.
-	Refused(kind uint8, why string, fx *step.Effects)
+	Refused(kind uint8, why proposal.Refusal, fx *step.Effects)
 	// StoodDown is called when the node is quarantined, that is, permanently excluded from
 	// all Raft groups.
 	StoodDown(fx *step.Effects)
 	// Relayed is called with the body of a cluster.Relay item, after its group.
 	Relayed(now step.Time, from uint64, group uint32, body []byte, fx *step.Effects) error
-}
-
-// AboveWithCauses is an optional extension of Above.
-type AboveWithCauses interface {
-	// RefusedWith is called instead of Above.Refused.
-	RefusedWith(kind uint8, why proposal.Refusal, fx *step.Effects)
-}
-
-// AboveWithAnswers is an optional extension of Above.
-type AboveWithAnswers interface {
 	// ReceiveAnswers is called with a cluster.Answers or cluster.Answered item.
 	ReceiveAnswers(now step.Time, from uint64, kind byte, body []byte, fx *step.Effects) error
 }

@@ -26,7 +26,7 @@ func (c *Consensus) receiveFetch(from uint64, group uint32, d *codec.Decoder, fx
 	f.MostGuard, f.BytesGuard = guard.PieceMessages, guard.PieceBytes
 	f.Done = func(*step.Effects) { c.answerFetch(f) }
 	f.lossy = len(d.In) > 0
-	f.Placeholders = f.lossy && c.Meta.Level >= state.Level2 // A node of the previous release could not repair them.
+	f.Placeholders = f.lossy && c.Meta.Level >= state.Level2 // Level 1 has no entry that repairs them.
 	if d.Err != nil || group == 0 || group >= uint32(len(c.Replicas)) {
 		return d.Err
 	}

@@ -219,7 +219,7 @@ func (c *Consensus) submitOne(s *Replica, p *proposal.Proposal, fx *step.Effects
 
 // resendForwards resends the forwarded proposals that the leader has not acknowledged, after
 // resendTicks without progress. It waits longer while the link is slow, because the proposals are then
-// probably still under way. The time of a commit stands in for that of a link without receipts.
+// probably still under way.
 func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 	o := &s.Proposed
 	o.Sent++
@@ -232,11 +232,7 @@ func (c *Consensus) resendForwards(s *Replica, fx *step.Effects) {
 	if c.peers.IsWaiting(s.Lead, s.forwardStream()) {
 		o.Sent = 0
 	}
-	commitTicks := int(min(s.admission.window.Latency()/c.Config.Tick, maxResendDelay))
-	if c.peers.SendsReceipts(s.Lead) { // Each loss lengthens the commits, and so would delay the next copy.
-		commitTicks = 0
-	}
-	patience := resendTicks + max(commitTicks, c.peers.DelayTicks(s.Lead))
+	patience := resendTicks + c.peers.DelayTicks(s.Lead)
 	if o.Sent < patience {
 		return
 	}
@@ -267,9 +263,8 @@ func (c *Consensus) resendBatch(s *Replica, fx *step.Effects) {
 }
 
 const (
-	resendTicks    = 8       // Ticks for which a forwarded proposal waits for a response before it is resent.
-	maxResendDelay = 64      // Most ticks that slow commits add to resendTicks.
-	resendBytes    = 1 << 20 // Approximate limit on the bytes resent at once. The oldest proposals go first.
+	resendTicks = 8       // Ticks for which a forwarded proposal waits for a response before it is resent.
+	resendBytes = 1 << 20 // Approximate limit on the bytes resent at once. The oldest proposals go first.
 )
 
 // handleForward handles a proposal forwarded by another node. It accepts the proposal only

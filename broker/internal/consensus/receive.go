@@ -100,9 +100,7 @@ func (c *Consensus) receiveItem(now step.Time, from uint64, kind byte, body []by
 		return c.receiveSurvey(from, kind, body)
 	}
 	if kind == cluster.Answers || kind == cluster.Answered {
-		if above, ok := c.above.(AboveWithAnswers); ok {
-			return above.ReceiveAnswers(now, from, kind, body, fx)
-		}
+		return c.above.ReceiveAnswers(now, from, kind, body, fx)
 	}
 	d := codec.Decoder{In: body}
 	group := d.Uint32()

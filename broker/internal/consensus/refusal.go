@@ -14,9 +14,9 @@ import (
 // FullText explains to a client why a publish was refused for lack of disk space.
 func (c *Consensus) FullText() string {
 	if c.writer.Why == "" {
-		return level2OthersFullText
+		return "the journals of other nodes are full, and without them there is no majority"
 	}
-	return level2FullText + c.writer.Why
+	return "the journal is full and its next file cannot be made: " + c.writer.Why
 }
 
 func (c *Consensus) fullRefusal() proposal.Refusal {
@@ -34,11 +34,7 @@ func (c *Consensus) notifyRefused(p *proposal.Proposal, why proposal.Refusal, fx
 		w.Part().Cause = why.Cause
 		w.Failed(why.Text, fx)
 	}
-	if above, ok := c.above.(AboveWithCauses); ok {
-		above.RefusedWith(p.Kind, why, fx)
-	} else {
-		c.above.Refused(p.Kind, why.Text, fx)
-	}
+	c.above.Refused(p.Kind, why, fx)
 }
 
 // sendTaken responds to the sender of a forwarded proposal. The refusal is zero if the proposal
@@ -46,19 +42,19 @@ func (c *Consensus) notifyRefused(p *proposal.Proposal, why proposal.Refusal, fx
 func (c *Consensus) sendTaken(s *Replica, from stream, seq uint64, why proposal.Refusal) {
 	body := codec.AppendUint(codec.AppendUint(codec.AppendUint(nil, uint64(s.ID)), s.Serving), seq)
 	kind, body := byte(cluster.Taken), binary.LittleEndian.AppendUint64(body, from.incarnation)
-	if why.Text != "" && c.Meta.Level >= state.Level3 {
+	if why.Text != "" {
 		kind, body = cluster.Refused, append(body, byte(why.Cause))
 	}
 	c.peers.Send(from.node, kind, append(body, why.Text...))
 }
 
-// receiveTaken handles an item that sendTaken sent. A Taken item can hold a refusal at any
-// feature level, because the leader's metadata may be behind.
+// receiveTaken handles an item that sendTaken sent. Below feature level 3, a leader of 0.9.0
+// sends a refusal as a Taken item, without a cause.
 func (c *Consensus) receiveTaken(kind byte, group uint32, d *codec.Decoder, fx *step.Effects) {
 	term, seq, life := d.Uint(), d.Uint(), d.Fixed64()
 	var why proposal.Refusal
 	if kind == cluster.Taken {
-		why = proposal.Refusal{Cause: causeOfLevel2Text(string(d.In)), Text: string(d.In)}
+		why = proposal.Refusal{Text: string(d.In)}
 	} else if why.Cause = proposal.Cause(d.Byte()); len(d.In) == 0 {
 		d.Fail(errors.New("the refusal has no text"))
 	} else {

@@ -22,26 +22,24 @@ type surveyResponse struct {
 }
 
 // Survey asks the other members for their progress, at most once in a tick. It returns this node's
-// progress, followed by the responses to the requests that were sent after the given tick. It also
-// returns the running members whose release does not know the request.
-func (c *Consensus) Survey(after uint64) (reports []step.Progress, older []uint64) {
-	reports = append(reports, c.progress())
+// progress, followed by the responses to the requests that were sent after the given tick.
+func (c *Consensus) Survey(after uint64) []step.Progress {
+	reports := []step.Progress{c.progress()}
 	due := c.survey.askedAt != c.Ticks
 	c.survey.askedAt = c.Ticks
 	for _, m := range c.Meta.Members {
-		switch r := c.peers.ReleaseOf(m.ID); {
-		case m.ID == c.Config.Node || m.Retired && !c.Leaving(m.ID):
+		hasLeft := m.Retired && !c.Leaving(m.ID)
+		if m.ID == c.Config.Node || hasLeft {
 			continue
-		case r.Supported >= state.Level3 && due:
+		}
+		if due {
 			c.peers.Send(m.ID, cluster.AskProgress, codec.AppendUint(binary.LittleEndian.AppendUint64(nil, c.Config.Salt), c.Ticks))
-		case r.Supported < state.Level3 && r.Reachable:
-			older = append(older, m.ID)
 		}
 		if r := c.survey.responses[m.ID]; r.askedAt > after {
 			reports = append(reports, r.Progress)
 		}
 	}
-	return reports, older
+	return reports
 }
 
 func (c *Consensus) progress() step.Progress {

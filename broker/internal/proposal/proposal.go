@@ -42,9 +42,6 @@ type Proposal struct {
 	AppliedBefore uint64    // Bytes that the node had applied in all groups at the submission.
 	SyncedBefore  int64     // Bytes that the node had synced at the submission.
 
-	// Deprecated: InTransit has no effect.
-	InTransit int
-
 	lane      uint64 // Key of the lane in which a publish waits; 0 once it has left the lane.
 	firmBytes int    // Bytes of the publishes that became firm in the lane.
 	shed      bool   // The entry has lost all publishes that are not firm.

@@ -1,7 +1,7 @@
 package proposal
 
 // Cause says why a proposal was refused. It decides the error code that a client gets. Nodes
-// send it to each other from feature level 3 on, so a number never changes its meaning.
+// send it to each other, so a number never changes its meaning.
 type Cause uint8
 
 // The causes of a refusal. A node treats a number that it does not know as CauseOther.

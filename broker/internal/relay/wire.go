@@ -73,8 +73,8 @@ const (
 )
 
 // The records that a leader sends to a home. A home also sends verbAlone, before the verbTimeOut of a
-// message that may have to be delivered alone; see delivery.TimeOutInBatch. Release 0.4.0 ignores that.
-// Before a verbPostpone, it says that the message keeps its place, which release 0.5.0 does not obey.
+// message that may have to be delivered alone; see delivery.TimeOutInBatch.
+// Before a verbPostpone, it says that the message keeps its place.
 const (
 	verbMessage verb = iota + 32 // tap, round, claim, reported, logTime, sum, stored
 	verbHungry                   // tap, flag

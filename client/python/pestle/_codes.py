@@ -99,7 +99,6 @@ CODES = {
     "UNSUPPORTED_CONTENT_ENCODING": Code(cause=True),
     "TOPIC_FULL": Code(cause=True, retry=True),
     "TOO_MANY_BACKUPS": Code(cause=True, retry=True),
-    "OLDER_RELEASE": Code(cause=True),
     "READ_ONLY_DEGRADED": Code(cause=True, retry=True),
     "NOT_READY": Code(cause=True, retry=True),
     "EXITING": Code(cause=True, retry=True),

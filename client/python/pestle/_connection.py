@@ -15,7 +15,7 @@ from ._shared import Shared
 from ._turn import TURN
 from ._version import __version__
 
-CAPABILITIES = ["receipts", "delay", "reject", "postpone", "pull", "ping"]  # those that a node must have
+CAPABILITIES = ["receipts", "delay", "reject", "postpone", "pull", "ping", "causes", "origin", "auth"]
 DENIALS = ("E_UNAUTHORIZED", "E_AUTH_FIRST", "E_AUTH_FAILED")
 _CHECKS_PER_HEARTBEAT = 4
 _WRITE_SIZE = 256 << 10
@@ -28,7 +28,6 @@ class Connection(asyncio.BufferedProtocol):
     def __init__(self, shared: Shared, address: str) -> None:
         self.shared, self.config, self.address = shared, shared.config, address
         self.client_id, self._token = shared.client_id, shared.token
-        self.has_origins = False
         self.progressed = False  # it has given some publish its outcome
         self.denied = False  # it has ended with one of DENIALS, after which the node reads no command
         self.loop = asyncio.get_running_loop()
@@ -83,7 +82,7 @@ class Connection(asyncio.BufferedProtocol):
             "tls_v1": config.tls is not None,
             "feature_negotiation": True,
             "extend_support": True,
-            "capabilities": [*CAPABILITIES, "causes", "origin", "auth"],
+            "capabilities": CAPABILITIES,
             **identity,
         }
         agreed = wire.parse_object(await self.call(wire.with_body("  V2IDENTIFY", json.dumps(request).encode())))
@@ -95,7 +94,6 @@ class Connection(asyncio.BufferedProtocol):
             complete = False
         if not complete:
             raise Error("this is nsqd or an older release of Pestle; upgrade it, or use an NSQ client")
-        self.has_origins = "origin" in agreed["capabilities"]
         if config.tls:
             if not agreed.get("tls_v1"):
                 raise Error("the node does not offer TLS; start it with --tls-cert and --tls-key")

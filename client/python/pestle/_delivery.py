@@ -20,14 +20,12 @@ class Delivery(wire.Message):
 
     def __init__(self, leases: Leases, cluster: str, frame: bytes) -> None:
         connection = leases.connection
-        fields, ordered = wire.parse_message(frame, connection.address, connection.has_origins)
+        fields, ordered = wire.parse_message(frame, connection.address)
         super().__init__(*fields)
         self._lease = Lease(leases, self)
         self._lane: tuple[str, str] | None = None  # the handlers of one lane must not overlap
         if ordered:
             self._lane = cluster, self.id[:_PARTITION_DIGITS]
-        elif not connection.has_origins:  # If the channel is ordered, it repeats this message first.
-            self._lane = cluster, self.id
 
     @property
     def lost(self) -> bool:

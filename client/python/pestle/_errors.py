@@ -42,7 +42,7 @@ class Postpone(Exception):
         self.delay = delay
 
 
-# Callers see the same codes whether or not the broker has the capability "causes".
+# Callers see the same codes for a refused publish as for a refused connection.
 _USUAL_CODES = {"FORBIDDEN": "E_UNAUTHORIZED", "UNAUTHORIZED": "E_AUTH_FIRST"}
 _UNLISTED = Code(cause=False, unknown=True, retry=False, closes=True)
 

@@ -14,8 +14,7 @@ from ._options import check_name, check_range
 RESPONSE, ERROR, MESSAGE = range(3)  # the types of frames
 
 _FRAME = struct.Struct(">II")  # size, type
-_MESSAGE = struct.Struct(">qH16sB")  # timestamp, attempts, ID, version of the extension
-_MESSAGE_WITH_ORIGIN = struct.Struct(">qH16siQBB")  # with partition, offset and flags before the version
+_MESSAGE = struct.Struct(">qH16siQBB")  # timestamp, attempts, ID, partition, offset, flags, extension version
 _ORDERED = 1
 _PUB_EXT = struct.Struct(">IH")  # size of the rest, size of the JSON object
 _NO_EXTENSION, _JSON_EXTENSION = 0, 4
@@ -111,14 +110,12 @@ def parse_duration(text: object) -> float | None:
     return sum(float(number) * _UNITS[unit] for number, unit in _DURATION_PART.findall(text))
 
 
-def parse_message(frame: bytes, address: str, with_origin: bool) -> tuple[_Fields, bool]:
+def parse_message(frame: bytes, address: str) -> tuple[_Fields, bool]:
     """Return the fields of a Message, and whether its channel is known to be ordered."""
-    layout = _MESSAGE_WITH_ORIGIN if with_origin else _MESSAGE
-    start = layout.size
+    start = _MESSAGE.size
     if len(frame) < start:
         raise ValueError(f"a message has only {len(frame)} bytes")
-    timestamp, attempts, message_id, *origin, version = layout.unpack_from(frame)
-    partition, offset, flags = origin or (-1, None, 0)
+    timestamp, attempts, message_id, partition, offset, flags, version = _MESSAGE.unpack_from(frame)
     if not message_id.isalnum() or version not in (_NO_EXTENSION, _JSON_EXTENSION):
         raise ValueError(f"a message has the ID {message_id!r} and the extension version {version}")
     headers, key, ttl = {}, None, None

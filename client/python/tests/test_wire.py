@@ -16,7 +16,8 @@ from pestle._errors import look_up, parse_error
 from pestle._link import backoff
 from pestle._options import parse_nodes
 
-MESSAGE = bytes(8) + b'\x00\x020000100000000007\x04\x00\x15{"##key":"k","a":"b"}body'
+ORIGIN = (0).to_bytes(4) + (7).to_bytes(8) + b"\0"
+MESSAGE = bytes(8) + b"\x00\x020000100000000007" + ORIGIN + b'\x04\x00\x15{"##key":"k","a":"b"}body'
 RECEIPT = b'OK {"id":"0000100000000007","partition":0,"offset":7,"duplicate":false}'
 
 
@@ -46,7 +47,7 @@ class WireTest(unittest.TestCase):
             self.assertGreaterEqual(wire.parse_duration(data.decode(errors="replace")) or 0, 0)
             self.assertIn(parse_error(data).code, data.decode(errors="replace"))
             with contextlib.suppress(ValueError):
-                self.assertTrue(data.endswith(wire.parse_message(data, "", draw.random() < 0.5)[0][1]))
+                self.assertTrue(data.endswith(wire.parse_message(data, "")[0][1]))
             with contextlib.suppress(ValueError):
                 self.assertTrue(data.startswith(b"".join(frame(*each) for each in wire.FrameReader().feed(data))))
             with contextlib.suppress(ValueError):

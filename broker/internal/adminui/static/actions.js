@@ -114,11 +114,8 @@ export const seek = (target, partitions) => ask({
       const { replayed_count: replayed = 0, skipped_count: skipped = 0 } = await broker("POST", "/channel/seek", parameters);
       return `Moved ${nameOf(target)} to ${values.to}. ${plural(replayed, "message")} to replay, ${skipped} skipped.`;
     };
-    const { skipped_count: skipped } = await broker("GET", "/channel/seek", parameters).catch((error) => {
-      if (error.status !== 405) throw error;
-      return {}; // An older release cannot count them.
-    });
-    return skipped === 0 ? move() : askToDiscard(skipped ? plural(skipped, "unfinished message") : "all unfinished messages before the position", move);
+    const { skipped_count: skipped } = await broker("GET", "/channel/seek", parameters);
+    return skipped ? askToDiscard(plural(skipped, "unfinished message"), move) : move();
   },
 });
 
