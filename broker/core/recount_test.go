@@ -17,15 +17,15 @@ import (
 // slice can grow forever. Maps need no entry, because the simulator finds their leftovers by
 // reflection (footprint.Remains).
 var longLived = map[string][]string{
-	"client":    {"Clients", "connections", "operations", "admin", "Conn"},
-	"cluster":   {"Peers", "link"},
-	"consensus": {"Consensus", "Replica"},
-	"delivery":  {"Delivery", "Channel", "Consumer"},
-	"index":     {"Cache"},
-	"proposal":  {"List"},
-	"replica":   {"Log"},
-	"step":      {"Deadlines"},
-	"storage":   {"Writer", "File", "compaction"},
+	"internal/client":    {"Clients", "connections", "operations", "admin", "Conn"},
+	"internal/cluster":   {"Peers", "link"},
+	"internal/consensus": {"Consensus", "Replica"},
+	"internal/delivery":  {"Delivery", "Channel", "Consumer"},
+	"index":              {"Cache"},
+	"internal/proposal":  {"List"},
+	"internal/replica":   {"Log"},
+	"step":               {"Deadlines"},
+	"internal/storage":   {"Writer", "File", "compaction"},
 }
 
 func TestEveryTotalIsRecounted(t *testing.T) {
