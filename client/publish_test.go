@@ -247,6 +247,6 @@ func TestKeysCountTowardTheLimitInBytes(t *testing.T) {
 
 func TestBrokerOfAnOlderReleaseIsRefused(t *testing.T) {
 	w := &world{T: t, offered: all &^ nsq.CapOrigin, accepted: make(chan *node, 10)}
-	_, err := Connect(t.Context(), Config{Clusters: map[string][]string{"only": {"a:1"}}, Dial: w.dial, Log: slog.New(slog.DiscardHandler)})
+	_, err := Dial(t.Context(), Config{Addresses: []string{"a:1"}, Dial: w.dial, Log: slog.New(slog.DiscardHandler)})
 	wantError(t, err, errors.ErrUnsupported)
 }
