@@ -153,6 +153,8 @@ func (c clockEvidence) mayExplain(p checker.Property, v checker.Violation) bool 
 	lacksEffect := p.Slug == checker.NoLostEffects && v.Code != "effect-disappeared" && v.Code != "input-set-aside"
 	missing := lacksEffect || p.Slug == checker.ApplicationInvariant // which may only lack a late repair
 	switch {
+	case v.Code == "malformed-input-never-given-up": // it rests on a count
+		return false
 	case trial.late > 0 && !isKill:
 		return true
 	case p.Class == checker.Liveness:

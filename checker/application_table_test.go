@@ -92,6 +92,7 @@ var (
 	lostInDeployment = []string{"- 3350 h app-effect id=producer-1-4"}
 	usualPromises    = promised("crash", "no-loss,recovery")
 	crashMayLose     = promised("crash", "recovery")
+	badInputMayStop  = []string{"+ 1 h app-promised pos=bad-input"}
 )
 
 // stallIn returns the edits for a third trial from which the application does not recover.
@@ -162,15 +163,15 @@ func TestPromisesByClass(t *testing.T) {
 		{"a stall", "fail application-stopped-working@silent-peer silent-peer/loss=inconclusive silent-peer/recovery=violated", slices.Concat(usualPromises, stallIn("silence/db"))},
 		{"a hang", "fail waits-on-silent-connection@silent-peer silent-peer/recovery=violated",
 			slices.Concat(usualPromises, []string{"+ 5000 h app-trial pos=silence/db", "+ 5100 h app-struck pos=silence/db", "+ 9000 h app-hung", "+ 9100 h app-recovered"})},
-		{"a crash loop after a malformed input", "pass bad-input/loss=inconclusive bad-input/recovery=violated-not-promised", slices.Concat(usualPromises, stallIn("input/empty"), crashLoop)},
-		{"the same against a promise", "fail application-stopped-working@bad-input bad-input/loss=inconclusive bad-input/recovery=violated",
-			slices.Concat(promised("bad-input", "recovery"), stallIn("input/empty"), crashLoop)},
+		{"a crash loop after a malformed input", "fail application-stopped-working@bad-input bad-input/loss=inconclusive bad-input/recovery=violated",
+			slices.Concat(usualPromises, stallIn("input/empty"), crashLoop)},
+		{"the same without a promise", "pass bad-input/loss=inconclusive bad-input/recovery=violated-not-promised", slices.Concat(badInputMayStop, stallIn("input/empty"), crashLoop)},
 		{"a loss before that crash loop", "fail input-without-effect@crash crash/loss=violated bad-input/loss=inconclusive bad-input/recovery=violated-not-promised",
-			slices.Concat(usualPromises, lostInCrash, []string{"+ 4900 h app-drained"}, stallIn("input/empty"), crashLoop)},
+			slices.Concat(usualPromises, badInputMayStop, lostInCrash, []string{"+ 4900 h app-drained"}, stallIn("input/empty"), crashLoop)},
 		{"the same with messages behind the loop", "fail input-without-effect@crash crash/loss=violated bad-input/loss=inconclusive bad-input/recovery=violated-not-promised",
-			slices.Concat(usualPromises, lostInCrash, []string{"+ 4900 h app-drained", "+ 4901 h app-backlog", "- 60000 h app-final", "+ 60000 h app-final size=4"}, stallIn("input/empty"), crashLoop)},
+			slices.Concat(usualPromises, badInputMayStop, lostInCrash, []string{"+ 4900 h app-drained", "+ 4901 h app-backlog", "- 60000 h app-final", "+ 60000 h app-final size=4"}, stallIn("input/empty"), crashLoop)},
 		{"the same without a wait for it", "inconclusive crash/loss=inconclusive bad-input/loss=inconclusive bad-input/recovery=violated-not-promised",
-			slices.Concat(usualPromises, lostInCrash, stallIn("input/empty"), crashLoop)},
+			slices.Concat(usualPromises, badInputMayStop, lostInCrash, stallIn("input/empty"), crashLoop)},
 		{"a crash loop that began before its trial", "fail application-stopped-working@ bad-input/loss=inconclusive bad-input/recovery=inconclusive",
 			slices.Concat(usualPromises, stallIn("input/empty"), crashLoop, slices.Repeat([]string{"+ 4000 h app-exited target=application-1"}, check.FailedStarts))},
 		{"an effect of a malformed input", "pass bad-input/recovery=inconclusive", []string{"+ 5000 h app-trial pos=input/empty", "+ 5100 h app-struck pos=input/empty", "+ 5200 h app-effect text=NULL"}},
@@ -185,7 +186,7 @@ func TestPromisesByClass(t *testing.T) {
 
 func TestClassWithoutAFaultIsNotTested(t *testing.T) {
 	for _, row := range verdictOfTrials(t, "+ 5000 h app-trial pos=outage/short", "+ 5100 h app-missed pos=outage/short").Classes {
-		want := Cell{Status: CellNotTested, Promised: row.Class != "bad-input"}
+		want := Cell{Status: CellNotTested, Promised: true}
 		if row.Class == "crash" || row.Class == "deployment" {
 			want = Cell{Status: CellHeld, Promised: true, Faults: 1}
 		}
@@ -270,5 +271,33 @@ func TestARepeatBeforeAnyFaultIsTheFirstExample(t *testing.T) {
 				t.Errorf("got  %q\nwant %q", got, test.want)
 			}
 		})
+	}
+}
+
+func TestAStoreIsBlamedOnlyForAnInputThatNeverLeftIt(t *testing.T) {
+	storeCrash := slices.Concat(usualPromises, []string{
+		"+ 2 h app-store target=application-mqtt-1",
+		"+ 5000 h app-trial pos=outage/mqtt", "+ 7200 h app-struck pos=outage/mqtt", "+ 7300 h app-checked",
+		"+ 7400 p1 attempt 7", "+ 7401 p1 ack 7", "+ 7500 h app-effect id=producer-1-7", "+ 7501 h app-recovered",
+	})
+	fault := func(kind string) []string {
+		return []string{"+ 5200 h fault " + kind + " application-mqtt-1 effective 7", "+ 7100 h fault " + kind + " application-mqtt-1 ended 7"}
+	}
+	ackedBefore := []string{"+ 5100 p1 attempt 6", "+ 5101 p1 ack 6"}
+	const byStore, byService = "fail input-lost-in-store@outage outage/loss=violated", "fail input-without-effect@outage outage/loss=violated"
+	for name, test := range map[string]struct {
+		want  string
+		edits []string
+	}{
+		"acked before the crash":       {byStore, slices.Concat(fault("kill"), ackedBefore)},
+		"an instance has had it":       {byService, slices.Concat(fault("kill"), ackedBefore, []string{"+ 5110 h app-handled target=application-1 id=producer-1-6"})},
+		"an instance may have had it":  {byService, slices.Concat(fault("kill"), ackedBefore, []string{"+ 20 h app-untraced"})},
+		"sent after the crash":         {byService, slices.Concat(fault("kill"), []string{"+ 5300 p1 attempt 6", "+ 5301 p1 ack 6"})},
+		"acked by the restarted store": {byService, slices.Concat(fault("kill"), []string{"+ 5100 p1 attempt 6", "+ 7150 p1 ack 6"})},
+		"the store stopped gracefully": {byService, slices.Concat(fault("stop"), ackedBefore)},
+	} {
+		if got := summarize(verdictOfTrials(t, slices.Concat(storeCrash, test.edits)...)); got != test.want {
+			t.Errorf("%s:\ngot  %s\nwant %s", name, got, test.want)
+		}
 	}
 }

@@ -19,6 +19,7 @@ func declareNoLostEffects() declaration {
 			{NoLostEffects, check.CauseEffectGone, "f9856845", nil, "effect of an acked input disappeared from the store"},
 			{NoLostEffects, check.CauseStranded, "3d076fe5", nil, "acked input stays in the broker, and no instance takes it"},
 			{NoLostEffects, check.CauseSetAside, "4798cd5a", nil, "acked input ended in a dead-letter queue or a list of failed jobs"},
+			{NoLostEffects, check.CauseLostInStore, "b908dac8", nil, "acked input was lost in a crash of a store, before any instance received it"},
 		},
 		counters: []Counter{
 			{NoLostEffects, "inputs-with-effect", "acked inputs had their effect", "acked input had its effect"},

@@ -63,7 +63,9 @@ func (r Run) stallAdvice(v checker.Violation) string {
 	case v.IsCrashLoop():
 		return "Restarts did not help. The log of each life is in logs/application-*.log."
 	case v.Code == "waits-on-silent-connection":
-		return "The work went on once the connection was reset. Give the call a timeout, or the socket a keepalive."
+		return "The work went on once the connection was reset. Give the call a timeout, or the socket a keepalive that is shorter than the default of two hours."
+	case v.Code == "malformed-input-never-given-up":
+		return "Each such input adds to the service's work for good. Limit its attempts, and then drop it or set it aside where no retry or sweep finds it."
 	case v.Code == "application-stopped-working" && v.ID == "":
 		return "Check that the program that accepts the inputs reconnects after an error. Its output is in logs/application-*.log or, for application.send.command, in logs/producer-*.log."
 	}
@@ -78,6 +80,8 @@ func (r Run) lossAdvice(verdict checker.Verdict, v checker.Violation) string {
 	switch {
 	case v.Code == "effect-disappeared":
 		return "The store dropped an effect that it had shown. Check that it writes each commit to disk before it confirms it, and that nothing overwrites or deletes effects."
+	case v.Code == "input-lost-in-store":
+		return "The service never got this input, so its handler is not the cause. Check that the store writes each message to disk before it confirms it, that its queue or session is durable, and that the sender waits for that confirmation."
 	case v.Code == setAsideCode:
 		return ""
 	case strings.Contains(v.Detail, appnote.PendingList):

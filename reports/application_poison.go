@@ -48,7 +48,7 @@ const tightAttempts, tightTime = 100, 5 * second
 // attemptLog holds the attempts of the latest trial.
 type attemptLog struct {
 	trial appnote.Trial
-	times []int64
+	times appnote.Attempts
 	kept  []appnote.Keeping // the places in which the trial's input has been found
 }
 
@@ -78,12 +78,11 @@ func (l *attemptLog) sumUp(at int64, n appnote.Watched) FailingInput {
 		Trial: l.trial.Name, what: l.trial.What, Input: n.Input, Attempts: len(l.times), Watched: n.For, Span: last - l.times[0],
 		Fate: fateUnknown, NoPause: l.hasTightLoop(), Others: n.Others, HeldUp: n.HeldUp, dropped: n.Dropped,
 	}
-	wasTriedLately := f.Attempts > 1 && 2*(at-last) < n.For || f.Attempts == appnote.MostAttempts
 	switch {
 	case n.Done:
 		f.Fate = fateDoneEarly
 		f.isSettled = true
-	case n.Input == "" && wasTriedLately && !n.Dropped:
+	case n.Input == "" && l.times.GoOn(at, n.For) && !n.Dropped:
 		f.Fate = fateRetried
 	case n.Input == "":
 		f.Fate = fateEnded

@@ -28,6 +28,7 @@ type evidenceModel struct {
 	copiesIt       bool  // the service stores that input, and acknowledges it
 	keepsIt        bool  // the service never acknowledges it
 	diesAfter      int64 // the time after which that input stops all instances, or 0
+	rereads        rereadModel
 
 	malformedAt int64
 	tested      []string // the steps before which the views of the queue were tested
@@ -35,6 +36,30 @@ type evidenceModel struct {
 	looks       int // since then
 
 	emptySince, lookedAt int64
+}
+
+// rereadModel says when the service reads a malformed input again.
+type rereadModel struct {
+	pause  int64 // the time between two attempts, or 0 if there is only one
+	growth int64 // the factor by which that pause grows, or 0
+	limit  int   // the number of attempts after which the service gives up, or 0
+
+	attempts int
+	lastAt   int64
+}
+
+func (r *rereadModel) tick(s *serviceModel) {
+	isDue := r.attempts > 0 && r.pause > 0 && s.now >= r.lastAt+r.pause
+	if isDue && r.attempts != r.limit {
+		r.pause *= max(r.growth, 1)
+		r.read(s)
+	}
+}
+
+func (r *rereadModel) read(s *serviceModel) {
+	r.attempts++
+	r.lastAt = s.now
+	s.note(history.AppNote(appnote.Attempted{Instance: "application-1"}))
 }
 
 func (e *evidenceModel) declare(a *scenarios.Application) {
@@ -75,7 +100,7 @@ func (e *evidenceModel) instruct(s *serviceModel, c *trials.Command) {
 		e.tested = append(e.tested, s.steps[held.next])
 	case c.Kind == trials.SendMalformed && e.readsMalformed:
 		e.malformedAt = s.now
-		s.note(history.AppNote(appnote.Attempted{Instance: "application-1"}))
+		e.rereads.read(s)
 		if e.copiesIt {
 			s.note(history.AppNote(appnote.Copied{Instance: "application-1"}))
 		}
@@ -86,6 +111,7 @@ func (e *evidenceModel) tick(s *serviceModel) {
 	if e == nil {
 		return
 	}
+	e.rereads.tick(s)
 	for _, in := range s.up {
 		if e.sweepsAfter > 0 && in.heldAt > 0 && s.now == in.heldAt+e.sweepsAfter {
 			s.note(history.Event{What: history.NoteEffect, ID: in.input})
@@ -178,13 +204,42 @@ func TestAMalformedInputIsWatchedWhileItCanReturn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.evidence.readsMalformed = true
-			s := serviceModel{steps: storeThenAck, clock: allSkipped, evidence: &test.evidence, promises: map[string][]string{"bad-input": {"recovery"}}}
+			s := serviceModel{steps: storeThenAck, clock: allSkipped, evidence: &test.evidence}
 			plan := withParts("", scenarios.StandardInputs, scenarios.StandardPoison)
 			if got := strings.Join(slices.Compact(violatedCauses(s.run(t, plan))), " "); got != test.want {
 				t.Errorf("got the violations %q, want %q", got, test.want)
 			}
 			if got := s.lengthOf("input/damaged"); got < minute != test.isShort {
 				t.Errorf("the trial took %d s", got/second)
+			}
+		})
+	}
+}
+
+func TestAMalformedInputMustBeGivenUp(t *testing.T) {
+	testsize.Slow(t)
+	const endless = "malformed-input-never-given-up"
+	for name, test := range map[string]struct {
+		rereads rereadModel
+		hours   int64 // the length of the trial
+		want    string
+	}{
+		"five attempts":            {rereadModel{pause: minute, limit: 5}, 1, ""},
+		"a growing back-off":       {rereadModel{pause: 15 * second, growth: 2}, 1, ""},
+		"a generous limit":         {rereadModel{pause: 2 * minute, limit: 100}, 6, ""},
+		"a few slow attempts":      {rereadModel{pause: 20 * minute}, 6, ""},
+		"a sweep every 10 minutes": {rereadModel{pause: 10 * minute}, 6, endless},
+		"a loop":                   {rereadModel{pause: second}, 0, endless},
+	} {
+		t.Run(name, func(t *testing.T) {
+			evidence := evidenceModel{readsMalformed: true, copiesIt: true, rereads: test.rereads}
+			s := serviceModel{steps: storeThenAck, clock: allSkipped, evidence: &evidence}
+			verdict := s.run(t, withParts("input/damaged", scenarios.StandardInputs, scenarios.StandardPoison))
+			if got := strings.Join(violatedCauses(verdict), " "); got != test.want {
+				t.Errorf("got the violations %q, want %q", got, test.want)
+			}
+			if got := s.lengthOf("input/damaged") / (60 * minute); got != test.hours {
+				t.Errorf("the trial took %d hours, want %d", got, test.hours)
 			}
 		})
 	}

@@ -116,7 +116,7 @@ func TestACrashLoopOnAMalformedInputIsNotWaitedOut(t *testing.T) {
 	if len(stalled) != 1 {
 		t.Fatalf("the service stalled %d times, want once", len(stalled))
 	}
-	if waited := stalled[0] - struck[len(struck)-1]; waited > 15*second {
+	if waited := stalled[0] - struck[len(struck)-1]; waited > 30*second {
 		t.Errorf("the run waited %d s for a recovery", waited/second)
 	}
 	if len(s.m.LeftOut()) > 0 {

@@ -170,7 +170,7 @@ func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ..
 		s.note(history.AppNote(appnote.Promised{Class: class, Promises: strings.Join(plan.PromisesFor(class), " ")}))
 	}
 	for s.now = modelTick; !s.m.Over(); s.now += modelTick {
-		if s.now > 5*60*minute {
+		if s.now > 8*60*minute {
 			t.Fatalf("the run does not end: %+v", s.m.Progress())
 		}
 		s.tick()

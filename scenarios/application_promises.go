@@ -28,7 +28,7 @@ func promiseKeys() []form.Key {
 		{
 			Path: promisesKey, Shape: form.Any, Form: "a mapping of classes of faults to lists of promises",
 			About: "All that the service promises for a class of faults, as in {crash: [recovery]}. The classes are " + joined(appnote.Classes()) + ". The promises are " + joined(appnote.Promises()) + ". " +
-				"A class that is not listed promises no-loss and recovery, and no-repeat if application.guarantee does; bad-input promises nothing. " +
+				"A class that is not listed promises no-loss and recovery. Unless it is bad-input, it also promises no-repeat if application.guarantee does. " +
 				"Every class also promises application.invariant, unless its list has " + appnote.MayBreakInvariant + ". What is not promised does not fail the run.",
 		},
 		{Path: deadLettersKey, Shape: form.Map, About: "Where the service puts the inputs that it gives up. Set exactly one of command and topic."},

@@ -105,7 +105,7 @@ func TestPromisesByClassOfFault(t *testing.T) {
 		t.Fatal(err)
 	}
 	for class, want := range map[appnote.Class]string{
-		appnote.Crash: "", appnote.Deployment: "no-loss no-repeat recovery", appnote.Outage: "no-loss recovery", appnote.BadInput: "",
+		appnote.Crash: "", appnote.Deployment: "no-loss no-repeat recovery", appnote.Outage: "no-loss recovery", appnote.BadInput: "no-loss recovery",
 	} {
 		if got := strings.Join(p.PromisesFor(class), " "); got != want {
 			t.Errorf("%s promises %q, want %q", class, got, want)

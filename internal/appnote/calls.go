@@ -57,9 +57,6 @@ type Copied struct {
 	Instance string
 }
 
-// MostAttempts is the number of attempts at one input after which no more are counted.
-const MostAttempts = 1000
-
 // Watched says that the attempts at such an input are no longer counted. A valid input can succeed from now on.
 type Watched struct {
 	isNote

@@ -80,10 +80,10 @@ func Promises() []Promise { return []Promise{NoLoss, NoRepeat, Recovery, NoDeadL
 // nothing. once says whether application.guarantee forbids repeats. It reports false for Invariant, which
 // only some scenarios have.
 func (p Promise) ByDefault(class Class, once bool) bool {
-	if class == BadInput {
-		return false
+	if p == NoRepeat {
+		return once && class != BadInput
 	}
-	return p == NoLoss || p == Recovery || p == NoRepeat && once
+	return p == NoLoss || p == Recovery
 }
 
 // Noun returns a noun phrase for one fault of the class, such as "a crash".

@@ -21,6 +21,7 @@ type silence struct {
 	grace   time.Duration // data that is written within this time is acknowledged
 	limit   time.Duration // the time after which TCP would end the connection, or 0 if it never would
 	longest time.Duration // see Order.Longest
+	inTime  time.Duration // see Order.InTime
 
 	awaitsRequest bool // the write at which the silence began has not arrived yet
 }
@@ -39,7 +40,8 @@ func (s *silence) wrote(now int64) {
 }
 
 func (s *silence) isOver(now int64) bool {
-	return s.limit > 0 && time.Duration(now-s.began) >= min(s.limit, s.longest)
+	endsInTime := s.limit > 0 && (s.inTime == 0 || s.limit <= s.inTime)
+	return endsInTime && time.Duration(now-s.began) >= min(s.limit, s.longest)
 }
 
 func httpAnswer(f Fault) []byte {
@@ -57,7 +59,7 @@ func (s *service) standInForPeer(i *impairment, copied int, o Order) error {
 	var answer []byte
 	if o.Fault == Silence {
 		limits := readTCPLimits(copied)
-		i.silence = silence{began: t.clock.Now(), limits: limits, limit: limits.idle, longest: o.Longest}
+		i.silence = silence{began: t.clock.Now(), limits: limits, limit: limits.idle, longest: o.Longest, inTime: o.InTime}
 		i.silence.awaitsRequest = o.TID != 0
 	} else {
 		answer = httpAnswer(o.Fault)

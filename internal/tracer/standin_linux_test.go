@@ -29,3 +29,21 @@ func TestOnlyDataAfterTheRequestLimitsASilence(t *testing.T) {
 		}
 	}
 }
+
+// The default keepalive of Linux ends a silence after 131 minutes, which is no recovery.
+func TestASilenceEndsEarlyOnlyIfTCPWouldEndItInTime(t *testing.T) {
+	for name, test := range map[string]struct {
+		limit, inTime time.Duration
+		isOver        bool
+	}{
+		"no limit":              {0, time.Hour, false},
+		"a limit in time":       {15 * time.Minute, time.Hour, true},
+		"a limit that is late":  {131 * time.Minute, time.Hour, false},
+		"the same, but unbound": {131 * time.Minute, 0, true},
+	} {
+		s := silence{limit: test.limit, longest: 6 * time.Minute, inTime: test.inTime}
+		if got := s.isOver(int64(10 * time.Minute)); got != test.isOver {
+			t.Errorf("%s: the silence is over: %v, want %v", name, got, test.isOver)
+		}
+	}
+}

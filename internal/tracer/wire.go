@@ -122,6 +122,7 @@ type Order struct {
 	Fault   Fault         `json:",omitempty"`
 	Peers   []string      `json:",omitempty"` // without a thread, the fault is on all connections to these addresses
 	Longest time.Duration `json:",omitempty"` // a silence that TCP would end lasts no longer than this
+	InTime  time.Duration `json:",omitempty"` // if TCP would take longer than this, it counts as never ending the silence; 0 for no bound
 }
 
 // Encode returns the order as the harness sends it, which is one line.

@@ -226,7 +226,7 @@ func stepNote(number int, s steps.Step, runtime Runtime) appnote.Step {
 }
 
 func impairment(c *trials.Command) steps.Impairment {
-	return steps.Impairment{Fault: tracer.Fault(c.Fault), Longest: time.Duration(c.Length)}
+	return steps.Impairment{Fault: tracer.Fault(c.Fault), Longest: time.Duration(c.Length), InTime: time.Duration(c.Within)}
 }
 
 // awaitHit returns the function that notes a hold before the step with a key, or on an error path.

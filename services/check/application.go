@@ -108,6 +108,7 @@ func (a *application) observe(r *run, e *history.Event) error {
 		a.lost.noteClosing(a, e.T, note)
 		a.trials.note(e.T, note)
 		a.progress.note(a, e.T, note)
+		a.progress.noteAttempts(a, e.T, note)
 		a.invariant.note(e.T, note)
 	case e.Ev == history.Phase && e.What == history.PhaseHeal:
 		a.trials.end(e.T)

@@ -12,10 +12,11 @@ import (
 
 // The codes of the causes of no-lost-effects.
 const (
-	CauseNoEffect   = "input-without-effect"
-	CauseEffectGone = "effect-disappeared"
-	CauseStranded   = "input-stranded"
-	CauseSetAside   = "input-set-aside"
+	CauseNoEffect    = "input-without-effect"
+	CauseEffectGone  = "effect-disappeared"
+	CauseStranded    = "input-stranded"
+	CauseSetAside    = "input-set-aside"
+	CauseLostInStore = "input-lost-in-store"
 )
 
 // noLostEffects checks that every acked input has each of its effects in the last reading. An input whose
@@ -169,6 +170,9 @@ func (p *noLostEffects) missing(a *application, in *input, b blame, seen absence
 	}
 	if seen.kept != nil && seen.kept.listed {
 		return p.stillQueued(a, in, b, seen, v)
+	}
+	if store := p.storeThatLost(a, in, b, seen); store != "" {
+		return p.lostInStore(in, b, store, v)
 	}
 	does, state := "loses input "+in.id, "is lost"
 	queued := seen.kept != nil && seen.kept.as == appnote.Queued

@@ -16,6 +16,7 @@ const (
 	CauseInstanceStopped  = "instance-stopped-working"
 	CauseHung             = "waits-on-silent-connection"
 	CauseNeedsInputs      = "waits-for-further-inputs"
+	CauseNeverGivenUp     = "malformed-input-never-given-up"
 )
 
 // applicationProgress checks that the application keeps working.
@@ -31,6 +32,7 @@ type applicationProgress struct {
 	owed            *input // The input whose ack started the deadline; nil if no effect is owed.
 	counted, closed int64  // Start of the latest window that was counted as evidence, and that was closed early.
 	windows         int64
+	attempts        appnote.Attempts // The attempts at the failing input of the latest trial.
 	recoveryChecks
 }
 

@@ -33,11 +33,12 @@ type trial struct {
 
 // trialLog holds the faults of a run, in order.
 type trialLog struct {
-	list       []trial
-	others     []trial // The faults without a name.
-	stores     []string
-	overBudget []appnote.OverBudget
-	drains     []int64 // When the harness had waited for all earlier inputs.
+	list         []trial
+	others       []trial // The faults without a name.
+	stores       []string
+	storeCrashes []storeCrash
+	overBudget   []appnote.OverBudget
+	drains       []int64 // When the harness had waited for all earlier inputs.
 
 	began     int64 // When the latest trial began.
 	faultAt   int64 // When a fault of that trial last began or ended; 0 if none has.
@@ -124,6 +125,7 @@ func (l *trialLog) listed() bool { return l.began == 0 }
 
 // fault records that a fault has begun or ended.
 func (l *trialLog) fault(e *history.Event) {
+	l.noteStoreCrash(e)
 	role, _ := faults.RoleOf(e.Target)
 	i := slices.IndexFunc(l.others, func(t trial) bool { return t.ref == e.Ref })
 	switch {

@@ -60,7 +60,24 @@ func (t *trial) followAttempts(w *watch) task {
 		return nil
 	}
 	isOver := func() bool { return t.recovery.stalled || w.hasSeenEnough() || w.overSilently() }
-	return inOrder(t.lazily(t.quietly(w.announcing("further attempts at the malformed input", w.untilDropped(isOver)))), t.command(ReadPromptly, ""), do(w.end))
+	follow := func() task { return w.announcing("further attempts at the malformed input", w.untilDropped(isOver)) }
+	longer := decide(func() task {
+		if !w.mayNeverEnd() {
+			return nil
+		}
+		w.long = longestBackOff
+		return follow()
+	})
+	return inOrder(t.lazily(t.quietly(inOrder(follow(), longer))), t.command(ReadPromptly, ""), do(w.end))
+}
+
+// mayNeverEnd reports whether a full watch has left open that the service ever gives the input up. Only a longer
+// one tells a generous limit on the attempts from none. A growing back-off would not reach its limit in that one either.
+func (w *watch) mayNeverEnd() bool {
+	attempts := w.tracer.calls.attempts
+	now := w.world.Now()
+	wasFull := w.long > 0 && w.world.Reached(w.began+w.long) && !w.result.Dropped
+	return wasFull && attempts.GoOn(now, now-w.began) && !attempts.BackOff()
 }
 
 // seesDrops reports whether a message that has left the brokers' backlog is gone. A queue that the service has

@@ -121,11 +121,7 @@ func (t *trial) outlastBackOff() task {
 	if in == nil || len(attempts) < 2 {
 		return nil
 	}
-	var longest int64
-	for i, at := range attempts[1:] {
-		longest = max(longest, at-attempts[i])
-	}
-	due := attempts[len(attempts)-1] + min(backOffGrowth*longest, longestBackOff)
+	due := attempts[len(attempts)-1] + min(backOffGrowth*attempts.LongestPause(), longestBackOff)
 	wait := t.beginWait(appnote.PoisonWait, 0, due-t.world.Now())
 	isOver := func() bool { return !in.Undone() || wait.overSilently() }
 	return inOrder(t.command(ReadPromptly, ""), t.command(WatchDeadLetters, ""), t.quietly(wait.announcing("the next attempt at "+in.ID, isOver)), t.command(IgnoreDeadLetters, ""))

@@ -7,13 +7,18 @@ import (
 
 // This file waits for an application to notice a silent connection.
 //
-// The tracer ends a silence that TCP would end. Any other lasts for ever, so the application must get
-// by without the connection. It has hung if it does not, and then goes on once the connection is reset.
+// The tracer ends a silence that TCP would end within the time to recover. In any other, the application must
+// get by without the connection. It has hung if it does not, and then goes on once the connection is reset.
+
+// timeToNotice returns how long a silence may hold the application up, or 0 if the plan sets no bound.
+func (b *bench) timeToNotice() int64 {
+	return max(b.longWaits().Recovery, b.plan.Standard.RecoverWithin)
+}
 
 // untilNoticed returns the task that lasts until the silent connections have ended, or the
 // application works in spite of them, or its time to recover is over.
 func (t *trial) untilNoticed() task {
-	wait := t.beginWait(appnote.RecoveryWait, t.plan.Standard.Outage, max(t.longWaits().Recovery, t.plan.Standard.RecoverWithin))
+	wait := t.beginWait(appnote.RecoveryWait, t.plan.Standard.Outage, t.timeToNotice())
 	goesOn := t.takesNewWork()
 	works := func() bool { return goesOn() && t.inputs.Unfinished(t.hit.Input) == nil }
 	noticed := func() bool { return t.tracer.restored() || works() }

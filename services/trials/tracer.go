@@ -58,8 +58,8 @@ type impairments struct {
 	tcpLimit   int64           // see appnote.Restored
 	impossible string          // why the fault could not begin, or ""
 	errorSteps []appnote.ErrorStep
-	attempts   []int64 // the times of the attempts at an input that keeps failing
-	copied     bool    // an instance may have kept a copy of a malformed input
+	attempts   appnote.Attempts // the times of the attempts at an input that keeps failing
+	copied     bool             // an instance may have kept a copy of a malformed input
 }
 
 func (tc *tracer) observe(note appnote.Note) {
@@ -198,6 +198,7 @@ func (tc *tracer) release() {
 // impair returns the task that begins a fault on calls, and records whether it took effect.
 func (tc *tracer) impair(c Command) task {
 	c.Length = tc.expectedLength(tc.plan.Standard.Outage, tc.longestDelay())
+	c.Within = tc.timeToNotice()
 	begin := do(func() {
 		tc.calls = impairments{impaired: map[string]bool{}}
 		tc.held = nil

@@ -69,6 +69,7 @@ type Command struct {
 	Fault  string // for FailCall, FailPeer and Poison, the tracer's name for the fault
 	Count  int
 	Length int64
+	Within int64 // for a silence, the time that the application has to notice it, or 0
 }
 
 // CommandKind identifies a Command. The notes after "->" are the host's response.

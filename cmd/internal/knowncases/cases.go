@@ -16,7 +16,7 @@ type knownCase struct {
 	Name, Defect, Fix, Report string
 	Blame                     blame
 	Miss                      string
-	FalseAlarm                string `yaml:"false_alarm"`
+	LossyStore                string `yaml:"lossy_store"`
 	Refusal                   string
 	FixSettings               []string `yaml:"fix_settings"`
 	System                    string

@@ -9,10 +9,11 @@ import (
 
 // outcome is the result of one version of a service.
 type outcome struct {
-	Status  checker.Status `json:"status"`            // empty if the run had no verdict
-	Fault   string         `json:"fault,omitempty"`   // the fault that a violation blames
-	Blamed  bool           `json:"blamed"`            // whether that violation is the one that the case asks for
-	Refused bool           `json:"refused,omitempty"` // whether the run ended with the error that the case is known to get
+	Status  checker.Status `json:"status"`             // empty if the run had no verdict
+	Fault   string         `json:"fault,omitempty"`    // the fault that a violation blames
+	Blamed  bool           `json:"blamed"`             // whether that violation is the one that the case asks for
+	Refused bool           `json:"refused,omitempty"`  // whether the run ended with the error that the case is known to get
+	ByStore bool           `json:"by_store,omitempty"` // whether the run failed, and each violation blames a store
 	Seconds int            `json:"seconds"`
 }
 
@@ -25,7 +26,7 @@ type result struct {
 
 // judge looks for the violation that the case asks for, and otherwise names the first one.
 func (b blame) judge(verdict checker.Verdict) outcome {
-	o := outcome{Status: verdict.Status}
+	o := outcome{Status: verdict.Status, ByStore: blamesOnlyStores(verdict)}
 	for _, p := range verdict.Properties {
 		for _, v := range p.Violations {
 			if p.Slug == b.Property && b.Fault.MatchString(v.Trial) {
@@ -37,24 +38,42 @@ func (b blame) judge(verdict checker.Verdict) outcome {
 	return o
 }
 
+func blamesOnlyStores(verdict checker.Verdict) bool {
+	for _, p := range verdict.Properties {
+		for _, v := range p.Violations {
+			if v.Code != "input-lost-in-store" {
+				return false
+			}
+		}
+	}
+	return verdict.Status == checker.Fail
+}
+
 func (r result) isCaught() bool { return r.Buggy.Status == checker.Fail && r.Buggy.Blamed }
 
-func (r result) fixPasses() bool { return r.Fixed.Status == checker.Pass }
+// clearsFix reports whether the verdict holds nothing against the fixed service.
+func (c knownCase) clearsFix(r result) bool {
+	return r.Fixed.Status == checker.Pass || r.Fixed.ByStore && c.LossyStore != ""
+}
 
 // accepts reports whether a result is at least as good as the case is known to be.
 func (c knownCase) accepts(r result) bool {
 	hasVerdicts := r.Buggy.Status != "" && r.Fixed.Status != ""
 	isRefused := c.Miss != "" && r.Buggy.Refused && r.Fixed.Refused
-	return isRefused || hasVerdicts && (r.isCaught() || c.Miss != "") && (r.fixPasses() || c.FalseAlarm != "")
+	return isRefused || hasVerdicts && (r.isCaught() || c.Miss != "") && c.clearsFix(r)
 }
 
 // describe returns Markdown for the outcomes of the two versions.
 func (c knownCase) describe(r result) (buggy, fixed string) {
-	fixedCause := c.FalseAlarm
+	var fixedCause string
 	if r.Fixed.Refused {
 		fixedCause = c.Miss
 	}
-	return r.Buggy.describe(r.isCaught(), c.Miss), r.Fixed.describe(r.fixPasses(), fixedCause)
+	fixed = r.Fixed.describe(c.clearsFix(r), fixedCause)
+	if r.Fixed.ByStore && c.clearsFix(r) {
+		fixed += ", and blames the store. " + c.LossyStore
+	}
+	return r.Buggy.describe(r.isCaught(), c.Miss), fixed
 }
 
 func (o outcome) describe(isRight bool, knownCause string) string {

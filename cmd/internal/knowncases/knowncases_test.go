@@ -104,3 +104,24 @@ func TestResultReplacesOnlyItsRow(t *testing.T) {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
 }
+
+func TestAFixMayFailOnlyForItsLossyStore(t *testing.T) {
+	failure := func(codes ...string) outcome {
+		var violated checker.Property
+		for _, code := range codes {
+			violated.Violations = append(violated.Violations, checker.Violation{Code: code})
+		}
+		wanted := blame{Property: "application-progress", Fault: regexp.MustCompile("")}
+		return wanted.judge(checker.Verdict{Status: checker.Fail, Properties: []checker.Property{violated}})
+	}
+	lossy := knownCase{LossyStore: "It does not sync."}
+	if !lossy.clearsFix(result{Fixed: failure("input-lost-in-store")}) {
+		t.Error("a loss by the lossy store is held against the fix")
+	}
+	if lossy.clearsFix(result{Fixed: failure("input-lost-in-store", "input-without-effect")}) {
+		t.Error("the lossy store excuses a loss by the service")
+	}
+	if (knownCase{}).clearsFix(result{Fixed: failure("input-lost-in-store")}) {
+		t.Error("a sound store may lose inputs")
+	}
+}

@@ -112,7 +112,6 @@ func (l *Lesson) scenario(path learn.Path) string {
 	for _, line := range slices.Concat(l.serviceKeys(path), l.declarationKeys(path), l.inputKeys(path), effectKeys(path)) {
 		b.WriteString("  " + line + "\n")
 	}
-	b.WriteString("  promises: {bad-input: [no-loss, recovery]}   # a malformed input must not harm the others\n")
 	return b.String() + l.phaseKeys() + "\nfaults: standard\n"
 }
 

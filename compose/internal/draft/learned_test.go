@@ -117,7 +117,7 @@ func TestALearnedScenarioListsSeveralEffects(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"- name: charges   # a call", "      guarantee: once-per-copy", "- name: mail", "stores: [db]", "bad-input: [no-loss, recovery]"} {
+	for _, want := range []string{"- name: charges   # a call", "      guarantee: once-per-copy", "- name: mail", "stores: [db]"} {
 		if !strings.Contains(string(d.Text), want) {
 			t.Errorf("the scenario lacks %q:\n%s", want, d.Text)
 		}

@@ -13,12 +13,13 @@ import (
 
 // Impairment is a fault on calls.
 type Impairment struct {
-	Fault   tracer.Fault
-	Longest time.Duration // see tracer.Order
+	Fault tracer.Fault
+
+	Longest, InTime time.Duration // see tracer.Order
 }
 
 func (i Impairment) order() tracer.Order {
-	return tracer.Order{Verb: tracer.Impair, Fault: i.Fault, Longest: i.Longest}
+	return tracer.Order{Verb: tracer.Impair, Fault: i.Fault, Longest: i.Longest, InTime: i.InTime}
 }
 
 // FailHeld begins a fault on the write of the held thread, and lets the thread go on. Until EndFailure, it

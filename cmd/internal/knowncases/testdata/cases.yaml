@@ -3,7 +3,7 @@
 #   report       the public report; a planted defect has none
 #   blame        a violation that the buggy version must get: its property, and a regular expression for its fault's name
 #   miss         why Pestle is known to miss the defect
-#   false_alarm  why the fixed version is known not to pass
+#   lossy_store  how a store of the case loses inputs; the fixed version may fail if the verdict blames only that store
 #   refusal      for a known miss without a verdict, a part of the error with which Pestle refuses both versions
 #   fix_settings the scenario keys that the fixed version sets, as --set takes them
 #   system       the broker to install
@@ -44,7 +44,6 @@
   fix: Give the task a time limit.
   report: https://github.com/hypothesis/lms/issues/5428
   blame: {property: application-progress, fault: silence/.*db}
-  miss: A hang that TCP ends is only a warning.
   system: rabbitmq
   programs: [initdb, postgres, psql]
 
@@ -109,7 +108,7 @@
   fix: Keep the session, and subscribe at each connection.
   report: https://github.com/eclipse-paho/paho.mqtt.python/issues/573
   blame: {property: application-progress, fault: ^outage/.*mqtt}
-  false_alarm: A kill of Mosquitto can lose the messages that it has just acknowledged.
+  lossy_store: A kill of Mosquitto can lose the messages that it has just acknowledged.
   programs: [mosquitto]
 
 - name: pgqueuer-stale-limit
@@ -149,7 +148,6 @@
   fix: Give the delivery a final status.
   report: https://github.com/nazarli-shabnam/clevis/issues/458
   blame: {property: application-progress, fault: ^input/}
-  miss: A malformed input that keeps coming back is only a warning.
   system: redis
 
 - name: poll-twice

@@ -11,6 +11,5 @@ application:
   # Celery declares its own queues, and formats its own messages.
   send: {command: [python3, tasks.py]}
   effects: {command: [cat, "{data}/invoices"]}
-  promises: {bad-input: [no-loss, recovery]} # a malformed input must not harm the others
 
 faults: standard

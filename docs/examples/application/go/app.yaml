@@ -11,7 +11,6 @@ application:
   input: "order {id}"
   effects:
     command: ["{data}/orders", "{data}/orders.txt"] # prints each stored order
-  promises: {bad-input: [no-loss, recovery]} # a malformed input must not harm the others
 
 workload: {topic: orders}
 

@@ -16,7 +16,6 @@ application:
   # An order that a producer's retry stored twice is two records, and gets two invoices.
   guarantee: once-per-copy
   order: by-key
-  promises: {bad-input: [no-loss, recovery]} # a malformed input must not harm the others
 
 workload: {topic: orders}
 

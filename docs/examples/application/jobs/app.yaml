@@ -21,6 +21,5 @@ application:
   effects:
     command: [psql, "postgresql://shop@{postgres.listen}/postgres", -XAtc, SELECT job FROM invoices ORDER BY serial]
   guarantee: exactly-once
-  promises: {bad-input: [no-loss, recovery]} # a malformed input must not harm the others
 
 faults: standard

@@ -26,6 +26,5 @@ application:
   send:
     http: {url: "http://{api.listen}/orders"}
   effects: {topic: order-events}
-  promises: {bad-input: [no-loss, recovery]} # a malformed input must not harm the others
 
 faults: standard

@@ -15,7 +15,6 @@ application:
   effects:
     command: [python3, app.py, "{data}/orders.db"] # prints the id of each stored order
   guarantee: exactly-once
-  promises: {bad-input: [no-loss, recovery]} # a malformed input must not harm the others
 
 workload: {topic: orders}
 

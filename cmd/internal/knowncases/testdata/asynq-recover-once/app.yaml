@@ -5,5 +5,4 @@ application:
   env: {VERSION: buggy, REDIS: "{address}"}
   send: {command: [billing, send]}
   effects: {command: [billing, list]}
-  promises: {bad-input: [no-loss, recovery]}
 faults: standard

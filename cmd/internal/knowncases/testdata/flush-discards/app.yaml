@@ -9,5 +9,4 @@ application:
   prepare: [python3, sql.py, "{data}/app.db", PRAGMA journal_mode=WAL, "CREATE TABLE events (id PRIMARY KEY)"]
   effects: {command: [python3, -S, sql.py, "{data}/app.db", SELECT id FROM events ORDER BY rowid]}
   guarantee: exactly-once
-  promises: {bad-input: [no-loss, recovery]}
 faults: standard

@@ -9,5 +9,5 @@ application:
   effects: {command: [python3, -S, sql.py, "{data}/app.db", SELECT id FROM events ORDER BY rowid]}
   guarantee: exactly-once
   # A repeat after a crash is not the reported defect.
-  promises: {crash: [no-loss, recovery], bad-input: [no-loss, recovery]}
+  promises: {crash: [no-loss, recovery]}
 faults: standard

@@ -8,5 +8,4 @@ application:
   send: {command: [python3, service.py, send]}
   effects: {command: [python3, -S, sql.py, "{data}/app.db", SELECT id FROM results ORDER BY rowid]}
   guarantee: exactly-once
-  promises: {bad-input: [no-loss, recovery]}
 faults: standard

@@ -6,5 +6,4 @@ application:
   env: {VERSION: buggy, REDIS_URL: "{url}", EFFECTS: "{data}/effects"}
   group: bootstrap
   effects: {command: [cat, "{data}/effects"]}
-  promises: {bad-input: [no-loss, recovery]}
 faults: standard

@@ -6,5 +6,4 @@ application:
   send: {command: [./service, send]}
   effects: {topic: done}
   guarantee: exactly-once
-  promises: {bad-input: [no-loss, recovery]}
 faults: standard

@@ -8,5 +8,4 @@ application:
   input: '{"id": "{id}"}'
   prepare: [touch, "{data}/effects"]
   effects: {command: [cat, "{data}/effects"]}
-  promises: {bad-input: [no-loss, recovery]}
 faults: standard

@@ -10,5 +10,4 @@ application:
   prepare: [python3, sql.py, "{data}/app.db", PRAGMA journal_mode=WAL, "CREATE TABLE runs (job PRIMARY KEY, id)"]
   effects: {command: [python3, -S, sql.py, "{data}/app.db", SELECT id FROM runs ORDER BY rowid]}
   guarantee: exactly-once
-  promises: {bad-input: [no-loss, recovery]}
 faults: standard
