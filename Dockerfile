@@ -39,6 +39,8 @@ COPY --from=programs /${IMAGE_TARGET}/bin/pestle-linux-${TARGETARCH:-amd64} /pes
 COPY LICENSE bin*/linux-${TARGETARCH:-amd64}/pestled /
 USER 65532:65532
 VOLUME /data
+# Published ports do not reach a container's loopback.
+ENV PESTLE_DEFAULT_HOST=0.0.0.0
 EXPOSE 4150 4151 4160
 ENTRYPOINT ["/pestle"]
 CMD ["broker", "--data-path=/data"]
@@ -67,6 +69,8 @@ COPY --chown=65532:65532 compose/image/data/ /tmp/
 COPY --from=build /out/pestle /out/pestled /src/LICENSE /
 USER 65532:65532
 VOLUME /data
+# Published ports do not reach a container's loopback.
+ENV PESTLE_DEFAULT_HOST=0.0.0.0
 EXPOSE 4150 4151 4160
 ENTRYPOINT ["/pestle"]
 CMD ["broker", "--data-path=/data"]

@@ -23,6 +23,9 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+  environment: # inside the container; the ports below are published on this machine's loopback
+    PESTLE_TCP_ADDRESS: "0.0.0.0:4150"
+    PESTLE_HTTP_ADDRESS: "0.0.0.0:4151"
   restart: "no"
   stop_grace_period: 10s
   healthcheck: # the image has no shell: the program asks itself

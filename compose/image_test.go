@@ -108,6 +108,16 @@ func TestStaticTemplateIsOnlyInWorkloadImages(t *testing.T) {
 	}
 }
 
+// A published port does not reach a server on the container's loopback.
+func TestStaticImagesListenOnEveryInterface(t *testing.T) {
+	stages, _ := dockerfileStages(t)
+	for _, name := range []string{"prebuilt", "source"} {
+		if !slices.Contains(stages[name], "ENV PESTLE_DEFAULT_HOST=0.0.0.0") {
+			t.Errorf("stage %s does not set the default host: %q", name, stages[name])
+		}
+	}
+}
+
 // In the compose file of the Antithesis guide, only the workload's image contains the test
 // template.
 func TestStaticDocumentedAntithesisImages(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"pestle/broker/internal/flagsource"
 	"pestle/broker/nsq"
 	"pestle/broker/server"
 	"pestle/broker/step"
@@ -43,6 +44,7 @@ type brokerFlags struct {
 	access    accessFlags
 	ui        uiFlags
 
+	flags      *pflag.FlagSet     // set by define
 	statistics server.StatsConfig // set by config
 
 	msgTimeout, maxMsgTimeout, maxReqTimeout, maxHeartbeat time.Duration
@@ -64,12 +66,16 @@ The flags of nsqd that are not listed below are accepted and have no effect.
 When the broker is ready, it prints:
   listening tcp=127.0.0.1:4150 http=127.0.0.1:4151
 
+Unlike nsqd, it listens only on loopback by default. For clients on other
+machines, set --tcp-address=0.0.0.0:4150 and --http-address=0.0.0.0:4151, and
+protect the ports with --access-file (see pestle token --help).
+
 With --cluster, the broker is one node of a cluster, and a message is
 acknowledged once a majority of the nodes have it on disk. A cluster of three
 tolerates the loss of one node, and a cluster of five the loss of two. Producers
 can publish to any node; consumers should connect to all nodes. The nodes
 communicate through their peer addresses. Protect those with --peer-tls-cert (see
-pestle certs create --help), or keep them away from untrusted networks. See
+pestle certs create --help), which a node with access rules requires. See
 pestle cluster --help to inspect or change a cluster.
 
 A data directory of an earlier release is migrated at startup if necessary. The
@@ -88,13 +94,13 @@ after a failed sync; 2 could not start; 64 usage error.`,
   # three nodes on one machine
   mkdir -p /tmp/n1 /tmp/n2 /tmp/n3
   nodes=1=127.0.0.1:4160,2=127.0.0.1:4260,3=127.0.0.1:4360
-  pestle broker --node-id 1 --cluster $nodes --data-path /tmp/n1 --tcp-address :4150 --http-address :4151 &
-  pestle broker --node-id 2 --cluster $nodes --data-path /tmp/n2 --tcp-address :4250 --http-address :4251 &
-  pestle broker --node-id 3 --cluster $nodes --data-path /tmp/n3 --tcp-address :4350 --http-address :4351 &
+  pestle broker --node-id 1 --cluster $nodes --data-path /tmp/n1 --tcp-address 127.0.0.1:4150 --http-address 127.0.0.1:4151 &
+  pestle broker --node-id 2 --cluster $nodes --data-path /tmp/n2 --tcp-address 127.0.0.1:4250 --http-address 127.0.0.1:4251 &
+  pestle broker --node-id 3 --cluster $nodes --data-path /tmp/n3 --tcp-address 127.0.0.1:4350 --http-address 127.0.0.1:4351 &
 
   # replace the lost node 3 with a new node, whose ID must never have been used
   pestle broker --node-id 4 --join --cluster 1=127.0.0.1:4160,2=127.0.0.1:4260 --peer-address 127.0.0.1:4460 \
-    --data-path /tmp/n4 --tcp-address :4450 --http-address :4451 &
+    --data-path /tmp/n4 --tcp-address 127.0.0.1:4450 --http-address 127.0.0.1:4451 &
   pestle cluster replace 3 --new 4 --address 127.0.0.1:4460 --http 127.0.0.1:4151`,
 		DisableFlagParsing: true, // pflag cannot parse nsqd's single-dash flags, so RunE parses them
 	}
@@ -122,10 +128,12 @@ after a failed sync; 2 could not start; 64 usage error.`,
 }
 
 func (f *brokerFlags) define(flags *pflag.FlagSet) {
+	f.flags = flags
 	d := nsq.DefaultLimits()
 	ms := func(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
-	flags.StringVar(&f.tcp, "tcp-address", "0.0.0.0:4150", "`host:port` to listen on for NSQ clients; port 0 picks a free port")
-	flags.StringVar(&f.http, "http-address", "0.0.0.0:4151", "`host:port` to listen on for HTTP; port 0 picks a free port")
+	flags.StringVar(&f.tcp, "tcp-address", "127.0.0.1:4150", "`host:port` to listen on for NSQ clients; port 0 picks a free port")
+	flags.StringVar(&f.http, "http-address", "127.0.0.1:4151", "`host:port` to listen on for HTTP; port 0 picks a free port")
+	flagsource.ListenAddresses(flags, clientAddressFlags...)
 	flags.StringVar(&f.broadcast, "broadcast-address", "", "host `name` that is advertised to clients (default: this machine's host name, or the IP of a loopback --tcp-address)")
 	flags.StringVar(&f.data, "data-path", ".", "existing `directory` in which the broker stores its data")
 	flags.StringVar(&f.durability, "durability", "fsync", "acknowledgement `mode`: fsync (after the message is on disk) or memory (immediately; a crash can lose messages)")
@@ -227,6 +235,7 @@ func (f *brokerFlags) config() (step.Config, error) {
 		*d.to = d.from.Milliseconds()
 	}
 	l.MaxDeferMS = l.MaxRequeueMS
+	f.transport.https = f.httpsAddress()
 	if err := f.transport.set(l); err != nil {
 		return cfg, err
 	}
@@ -255,6 +264,9 @@ func (f *brokerFlags) config() (step.Config, error) {
 		f.discovery.check(), f.ui.check(), f.peerTLS.check(), f.access.Hook.Check(), f.clusterFlags.set(&cfg), f.sizeFlags.set(&cfg)); err != nil {
 		return cfg, err
 	}
+	if err := errors.Join(checkAdvertised(f.flags, f.broadcast), f.checkPeerPort()); err != nil {
+		return cfg, err
+	}
 	var err error
 	f.statistics, err = f.stats.config()
 	return cfg, err
@@ -268,6 +280,7 @@ func (f *brokerFlags) run(cmd *cobra.Command, cfg step.Config, log *slog.Logger)
 	if n := len(cfg.Cluster); n%2 == 0 && n > 0 && !cfg.Join {
 		log.Warn("a cluster with an even number of nodes tolerates no more failures than one with one node fewer; use 1, 3 or 5 nodes", "nodes", n)
 	}
+	f.warnIfOutOfReach(cfg.Cluster, log)
 	if f.dieWithStdin {
 		exitOnPipeClose(os.Stdin, log)
 	}

@@ -45,7 +45,7 @@ func (f *transportFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.tlsRequired, "tls-required", "false", "`mode` for clients without TLS: true refuses them, tcp-https still allows plain HTTP, and false allows all")
 	flags.Lookup("tls-required").NoOptDefVal = "true"
 	flags.StringVar(&f.minVersion, "tls-min-version", "tls1.2", "oldest TLS `version` to accept: tls1.2 or tls1.3")
-	flags.StringVar(&f.https, "https-address", "0.0.0.0:4152", "`host:port` to listen on for HTTPS if there is a --tls-cert; empty for none")
+	flags.StringVar(&f.https, "https-address", "127.0.0.1:4152", "`host:port` to listen on for HTTPS if there is a --tls-cert; empty for none; the default follows the host of --http-address")
 	flags.BoolVar(&f.snappy, "snappy", true, "let clients ask for Snappy compression")
 	flags.BoolVar(&f.deflate, "deflate", true, "let clients ask for deflate compression")
 	flags.Int64Var(&f.maxDeflateLevel, "max-deflate-level", 6, "highest deflate `level` that a client can get, from 1 to 9")

@@ -121,7 +121,7 @@ at once, and a replacement cannot be cancelled.
 
 The request is refused unless a majority of the other voters is reachable.`,
 		Example: `  pestle broker --node-id 4 --join --cluster 1=10.0.0.1:4160,2=10.0.0.2:4160 \
-    --peer-address 10.0.0.4:4160 --data-path /var/lib/pestle &
+    --peer-address 10.0.0.4:4160 --tcp-address :4150 --http-address :4151 --data-path /var/lib/pestle &
   pestle cluster replace 3 --new 4 --address 10.0.0.4:4160 --http 10.0.0.1:4151
   pestle cluster replace 3 --cancel --http 10.0.0.1:4151      # keep node 3 after all
   pestle cluster replace 3 --remove --http 10.0.0.1:4151      # without a replacement`,

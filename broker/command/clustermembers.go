@@ -38,7 +38,8 @@ an empty data directory and --join. A single broker must listen for other nodes
 before it can grow: restart it once with --cluster 1=HOST:PORT.
 
 ` + membershipExitCodes,
-		Example: `  pestle broker --node-id 2 --join --cluster 1=10.0.0.1:4160,2=10.0.0.2:4160 --data-path /var/lib/pestle &
+		Example: `  pestle broker --node-id 2 --join --cluster 1=10.0.0.1:4160,2=10.0.0.2:4160 \
+    --tcp-address :4150 --http-address :4151 --data-path /var/lib/pestle &
   pestle cluster add 2 --address 10.0.0.2:4160 --http 10.0.0.1:4151`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

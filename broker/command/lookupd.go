@@ -36,12 +36,12 @@ and Pestle at once.
 
 It takes nsqlookupd's flags and configuration file, and PESTLE_* variables. It
 keeps nothing on disk: brokers register again after it restarts. Like nsqlookupd,
-it has no TLS or authentication, so restrict access to its ports. When it is
-ready, it prints:
+it has no TLS or authentication. It listens only on loopback, unless you set
+--tcp-address and --http-address. When it is ready, it prints:
   listening tcp=127.0.0.1:4160 http=127.0.0.1:4161
 
 Exit codes: 0 stopped by SIGTERM or Ctrl-C; 2 could not start; 64 usage error.`,
-		Example: `  pestle lookupd --tcp-address 127.0.0.1:4160 --http-address 127.0.0.1:4161 &
+		Example: `  pestle lookupd &
   pestle broker --data-path /tmp/data --lookupd-tcp-address 127.0.0.1:4160 &
   curl http://127.0.0.1:4161/nodes`,
 		DisableFlagParsing: true, // pflag cannot parse nsqlookupd's single-dash flags, so RunE parses them
@@ -64,9 +64,10 @@ Exit codes: 0 stopped by SIGTERM or Ctrl-C; 2 could not start; 64 usage error.`,
 
 func (f *lookupdFlags) define(flags *pflag.FlagSet) {
 	c := &f.cfg
-	flags.StringVar(&c.TCPAddress, "tcp-address", "0.0.0.0:4160", "`host:port` to listen on for brokers; port 0 picks a free port")
-	flags.StringVar(&c.HTTPAddress, "http-address", "0.0.0.0:4161", "`host:port` to listen on for consumers and tools; port 0 picks a free port")
-	flags.StringVar(&c.BroadcastAddress, "broadcast-address", "", "host `name` at which brokers reach the HTTP port (default: this machine's host name)")
+	flags.StringVar(&c.TCPAddress, "tcp-address", "127.0.0.1:4160", "`host:port` to listen on for brokers; port 0 picks a free port")
+	flags.StringVar(&c.HTTPAddress, "http-address", "127.0.0.1:4161", "`host:port` to listen on for consumers and tools; port 0 picks a free port")
+	flagsource.ListenAddresses(flags, clientAddressFlags...)
+	flags.StringVar(&c.BroadcastAddress, "broadcast-address", "", "host `name` at which brokers reach the HTTP port (default: this machine's host name, or the IP of a loopback --http-address)")
 	flags.DurationVar(&c.InactiveTimeout, "inactive-producer-timeout", lookupd.DefaultInactiveTimeout, "time without a ping after which a broker is not listed; at most 5s for Pestle's brokers")
 	flags.DurationVar(&c.TombstoneLifetime, "tombstone-lifetime", lookupd.DefaultTombstoneLifetime, "time for which a tombstone hides a broker from the lookups of a topic")
 	flags.IntVar(&c.MaxConnections, "max-connections", lookupd.DefaultMaxConnections, "maximum `number` of connections to each of the two ports")
@@ -114,7 +115,7 @@ func (f *lookupdFlags) start(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if err := f.check(); err != nil {
+	if err := errors.Join(f.check(), checkAdvertised(cmd.Flags(), f.cfg.BroadcastAddress)); err != nil {
 		return loaded.Explain(err)
 	}
 	log := f.log.logger(cmd.ErrOrStderr())

@@ -52,7 +52,7 @@ Exit codes: 0 restored; 1 the backup is damaged, truncated or from a newer relea
   # node 2 of three; do the same for nodes 1 and 3
   nodes=1=10.0.1.1:4160,2=10.0.1.2:4160,3=10.0.1.3:4160
   pestle broker restore monday.backup --data-path /var/lib/pestle --node-id 2 --cluster $nodes
-  pestle broker --data-path /var/lib/pestle --node-id 2 --cluster $nodes`,
+  pestle broker --data-path /var/lib/pestle --node-id 2 --cluster $nodes --tcp-address :4150 --http-address :4151`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args[0]) },
 	}

@@ -134,7 +134,10 @@ func (n *Node) startBroker(ctx context.Context, image string) (err error) {
 
 func (n *Node) brokerArguments() []string {
 	c := n.cluster
-	args := []string{"broker", "--data-path=" + dataPath, "--node-id=" + strconv.Itoa(n.id), "--broadcast-address=" + c.engine.host}
+	args := []string{
+		"broker", "--data-path=" + dataPath, "--node-id=" + strconv.Itoa(n.id),
+		"--tcp-address=0.0.0.0:4150", "--http-address=0.0.0.0:4151", "--broadcast-address=" + c.engine.host,
+	}
 	if len(c.nodes) > 1 {
 		members := c.addresses(func(m *Node) string { return fmt.Sprintf("%d=%s", m.id, net.JoinHostPort(m.ip.String(), peerPort)) })
 		args = append(args, "--cluster="+strings.Join(members, ","))

@@ -1,5 +1,5 @@
 # Three nodes of Pestle's broker. Before you apply this file, set the image and create the
-# Secret pestle-tls; docs/broker/deployment.md has the commands.
+# Secrets pestle-tls and pestle-access; docs/broker/deployment.md has the commands.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -83,7 +83,7 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: pestle}
-      annotations:
+      annotations: # the scrape job needs a token with the grant metrics
         prometheus.io/scrape: "true"
         prometheus.io/port: "4151"
     spec:
@@ -115,18 +115,22 @@ spec:
             - --config=/config/$(POD_NAME).toml
             - --data-path=/data
             - --broadcast-address=$(POD_NAME).pestle-nodes.$(POD_NAMESPACE).svc
+            - --tcp-address=0.0.0.0:4150
+            - --http-address=0.0.0.0:4151
+            - --access-file=/access/access.list
             - --peer-address=0.0.0.0:4160
             - --peer-tls-ca-file=/tls/ca.crt
             - --tls-root-ca-file=/tls/ca.crt
             - --log-format=json
-            # Clients may use TLS, but need not. To admit only clients with a certificate, add:
+            # Every client needs a token. To refuse the clients that would send it without TLS, add:
             # - --tls-required=true
-            # - --tls-client-auth-policy=require-verify
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: PESTLE_TOKEN_FILE # for the commands of kubectl exec
+              value: /access/ops.token
           ports:
             - {name: tcp, containerPort: 4150}
             - {name: http, containerPort: 4151}
@@ -160,11 +164,14 @@ spec:
             - {name: data, mountPath: /data}
             - {name: config, mountPath: /config, readOnly: true}
             - {name: tls, mountPath: /tls, readOnly: true} # no subPath, which would never receive renewals
+            - {name: access, mountPath: /access, readOnly: true}
       volumes:
         - name: config
           configMap: {name: pestle}
         - name: tls
           secret: {secretName: pestle-tls, defaultMode: 288} # 0440
+        - name: access
+          secret: {secretName: pestle-access, defaultMode: 288}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,11 +1,16 @@
 package flagsource
 
 import (
+	"errors"
 	"fmt"
 	"maps"
+	"net"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/spf13/pflag"
 
 	"pestle/internal/form"
 )
@@ -16,6 +21,10 @@ const (
 	// ignoreVariable turns off all other variables if it is not empty. The harness sets it,
 	// so that a broker under test has only the settings of its scenario.
 	ignoreVariable = prefix + "IGNORE_ENVIRONMENT"
+
+	// hostVariable names the host of the listen addresses that nothing sets. The container image
+	// sets it. A variable for each address would override a file, and give all servers one port.
+	hostVariable = prefix + "DEFAULT_HOST"
 )
 
 var (
@@ -43,6 +52,8 @@ func (s *Settings) loadEnvironment(environment []string) (problems []error) {
 		}
 		flag := s.byKey[strings.ToLower(key)]
 		switch {
+		case name == hostVariable:
+			problems = append(problems, s.setDefaultHost(value))
 		case flag == nil:
 			s.Warnings = append(s.Warnings, fmt.Sprintf("the environment variable %s is not a setting and has no effect%s", name, form.DidYouMean(name, s.variables())))
 		case flag.Annotations[commandLineOnly] != nil:
@@ -61,6 +72,20 @@ func (s *Settings) loadEnvironment(environment []string) (problems []error) {
 		}
 	}
 	return problems
+}
+
+// setDefaultHost changes the host of the listen addresses that are not set. They still count as not set.
+func (s *Settings) setDefaultHost(host string) (err error) {
+	if _, notIP := netip.ParseAddr(host); notIP != nil {
+		return fmt.Errorf("the environment variable %s is %.80q; it must be an IP address without a port, such as 0.0.0.0", hostVariable, host)
+	}
+	s.flags.VisitAll(func(flag *pflag.Flag) {
+		if flag.Annotations[listenAddress] != nil && !flag.Changed {
+			_, port, _ := net.SplitHostPort(flag.DefValue)
+			err = errors.Join(err, flag.Value.Set(net.JoinHostPort(host, port)))
+		}
+	})
+	return err
 }
 
 // variables returns the names of the variables that set a flag.

@@ -28,6 +28,7 @@ const CommandLine = "the command line"
 const (
 	commandLineOnly = "settings.commandLineOnly"
 	fileKey         = "settings.key"
+	listenAddress   = "settings.listenAddress"
 	valueType       = "settings.type"
 )
 
@@ -35,6 +36,14 @@ const (
 func CommandLineOnly(flags *pflag.FlagSet, names ...string) {
 	for _, name := range names {
 		annotate(flags, name, commandLineOnly, "true")
+	}
+}
+
+// ListenAddresses marks flags whose default is a host:port. The variable PESTLE_DEFAULT_HOST
+// replaces the host of that default.
+func ListenAddresses(flags *pflag.FlagSet, names ...string) {
+	for _, name := range names {
+		annotate(flags, name, listenAddress, "true")
 	}
 }
 

@@ -38,7 +38,7 @@ const (
 type Config struct {
 	TCPAddress        string        // host:port for brokers; port 0 picks a free port
 	HTTPAddress       string        // host:port for consumers and tools; port 0 picks a free port
-	BroadcastAddress  string        // host at which brokers reach the HTTP port; defaults to the host name
+	BroadcastAddress  string        // host at which brokers reach the HTTP port; defaults to the host name, or to a loopback HTTPAddress
 	Version           string        // release of nsqlookupd that the daemon reports
 	InactiveTimeout   time.Duration // time without a ping after which a broker is not listed
 	TombstoneLifetime time.Duration
@@ -74,11 +74,15 @@ func Listen(cfg Config) (*Daemon, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("--http-address: %w", err), tcp.Close())
 	}
+	reachedAt := hostname
+	if ip := web.Addr().(*net.TCPAddr).IP; ip.IsLoopback() { // the host name would not lead to this listener
+		reachedAt = ip.String()
+	}
 	return &Daemon{
 		cfg: cfg, now: time.Now, tcp: limit(tcp, cfg), web: limit(web, cfg),
 		registry: newRegistry(cfg.MaxRegistrations, cfg.TombstoneLifetime), large: make(chan struct{}, maxLarge),
 		self: Producer{
-			Hostname: hostname, BroadcastAddress: cmp.Or(cfg.BroadcastAddress, hostname), Version: cfg.Version,
+			Hostname: hostname, BroadcastAddress: cmp.Or(cfg.BroadcastAddress, reachedAt), Version: cfg.Version,
 			TCPPort: tcp.Addr().(*net.TCPAddr).Port, HTTPPort: web.Addr().(*net.TCPAddr).Port,
 		},
 	}, nil

@@ -94,5 +94,6 @@ func pestleRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, err
 	if t.Level > 0 {
 		command = append(command, fmt.Sprint("--initial-feature-level=", t.Level))
 	}
+	command = append(command, "--tcp-address=0.0.0.0:4150", "--http-address=0.0.0.0:4151")
 	return Recipe{Data: at.Dir, Command: append(command, t.Flags...)}, nil
 }
