@@ -318,7 +318,7 @@ func runAgainExactly(ctx context.Context, plan scenarios.Plan, o Options, began 
 	if o.Line != nil {
 		o.Line("note: coarse jumps of the clock caused that failure, so the run starts again with exact ones")
 	}
-	if err := errors.Join(clearRun(o.Dir), os.Remove(rundir.Plan(o.Dir))); err != nil {
+	if err := errors.Join(clearRun(o.Dir), os.Remove(rundir.Plan(o.Dir)), os.RemoveAll(filepath.Join(o.Dir, rundir.SecretsName))); err != nil {
 		return Result{}, err
 	}
 	o.detour = time.Since(began)

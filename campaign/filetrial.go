@@ -25,6 +25,10 @@ func runFileTrial(ctx context.Context, plan scenarios.Plan, o Options, check *ch
 	if err != nil {
 		return worldResult{}, err
 	}
+	plan, err = plan.Revealed()
+	if err != nil {
+		return worldResult{}, err
+	}
 	for try := 1; ; try++ {
 		outcome, err := process.RunFileTrial(ctx, o.Program, plan, dir, o.Progress)
 		missed := err == nil && !outcome.Interrupted && len(gap.Of(outcome.Gaps, gap.NotReached)) > 0

@@ -17,6 +17,7 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/rundir"
+	"pestle/internal/secret"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/sdk"
@@ -63,8 +64,9 @@ type Options struct {
 	// image instead of this machine's present files. With the same plan and noise, it repeats exactly.
 	Replay string
 
-	repeating bool          // the run repeats the fault of another one, and is not repeated itself
-	detour    time.Duration // the real time of the runs with coarse jumps that this one replaces, or 0
+	secrets   []secret.Known // what the world has learned besides the secrets of the plan
+	repeating bool           // the run repeats the fault of another one, and is not repeated itself
+	detour    time.Duration  // the real time of the runs with coarse jumps that this one replaces, or 0
 }
 
 // Result holds the verdict and metadata of one run.
@@ -86,6 +88,7 @@ type worldResult struct {
 	interrupted bool
 	traceHash   string // hash of the trace; simulation only
 	vm          *reports.VM
+	secrets     []secret.Known // those of a Compose project
 }
 
 // Run executes one plan, checks it while it runs, and writes the reports. A harness failure
@@ -95,6 +98,7 @@ type worldResult struct {
 //   - ErrProgram if the plan needs another build
 //   - ErrInUse if the directory is not empty
 //   - scenarios.ErrUnsupported if the system under test does not support the plan
+//   - scenarios.ErrMissingSecret if the plan refers to a secret whose value is not known
 func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	if err := plan.RunsIn(o.World); errors.Is(err, scenarios.ErrUnsupported) {
 		return Result{}, err
@@ -107,6 +111,12 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	if err := bugs.Check(plan.Target.Plant); err != nil {
 		return Result{}, fmt.Errorf("%w: %w", ErrProgram, err)
 	}
+	plan = plan.Sealed()
+	revealed, err := plan.Revealed()
+	if err != nil {
+		return Result{}, err
+	}
+	plan.Secrets = revealed.Secrets
 	if err := makeDir(o.Dir); err != nil {
 		return Result{}, err
 	}
@@ -127,6 +137,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	}
 	how, err := runners[o.World](ctx, plan, o, check) // plan.RunsIn refused an unknown world
 	finishSubject()
+	o.secrets = how.secrets
 	run.Client, err = clientProgramOf(o.Dir, err)
 	if run.Client != nil && err == nil && !how.interrupted {
 		err = unusableClient(o.Dir, plan, check.Verdict())
@@ -161,6 +172,12 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 // any.
 func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.Verdict, err error) (Result, error) {
 	dir := o.Dir
+	hider := hiderOf(plan, o)
+	if err := scrubRun(dir, hider); err != nil {
+		return Result{}, err
+	}
+	err = hider.Error(err)
+	run.Settings = scenarios.SealSettings(run.Settings)
 	missing := errors.Is(err, systems.ErrMissing)
 	if missing {
 		verdict.Status, verdict.Reason = checker.Inconclusive, err.Error()
@@ -195,6 +212,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 	if story, ok := reports.NewStory(run, verdict, extract.Lines); ok {
 		run.Timeline = story.Timeline()
 	}
+	run, verdict = secret.HideIn(hider, run), secret.HideIn(hider, verdict)
 	if err := writeFaults(dir, run.FaultLog); err != nil {
 		return Result{}, withHarnessError(run, err)
 	}

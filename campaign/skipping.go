@@ -50,11 +50,11 @@ func runInProcesses(ctx context.Context, plan scenarios.Plan, o Options, check *
 	return resultOf(outcome), err
 }
 
-// clearRun removes all of a run but its plan.
+// clearRun removes all of a run but its plan and secrets.
 func clearRun(dir string) error {
 	entries, err := os.ReadDir(dir)
 	for _, entry := range entries {
-		if entry.Name() != rundir.PlanName {
+		if entry.Name() != rundir.PlanName && entry.Name() != rundir.SecretsName {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, entry.Name())))
 		}
 	}

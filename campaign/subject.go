@@ -37,6 +37,7 @@ func SubjectOf(plan scenarios.Plan, world string, otherSeeds ...scenarios.Plan) 
 
 // subjectOf also returns the directories whose files a Compose project's containers get, and the subject lacks.
 func subjectOf(plan scenarios.Plan, world string, otherSeeds []scenarios.Plan) (s subject.Subject, shared []string) {
+	plan = plan.Sealed() // so that the subject is the same on a machine that lacks the secrets
 	s.System = plan.Target.Kind
 	var planned []faults.Fault
 	for _, p := range append([]scenarios.Plan{plan}, otherSeeds...) {

@@ -10,6 +10,7 @@ import (
 	"pestle/history/stream"
 	"pestle/internal/gap"
 	"pestle/internal/platform"
+	"pestle/internal/secret"
 	"pestle/internal/worlds"
 	"pestle/run/driver"
 	"pestle/scenarios"
@@ -59,11 +60,16 @@ func runInDocker(ctx context.Context, plan scenarios.Plan, o Options, check *che
 	if !compose.Launchable(plan) {
 		return runHosted(ctx, compose.New(options), "", plan, o, check)
 	}
-	outcome, complete, err := compose.Launch{Options: options, Plan: plan, Dir: o.Dir, Version: release, Phase: o.Progress}.Run(ctx)
+	var secrets []secret.Known
+	launch := compose.Launch{Options: options, Plan: plan, Dir: o.Dir, Version: release, Phase: o.Progress}
+	launch.Learned = func(known []secret.Known) { secrets = known }
+	outcome, complete, err := launch.Run(ctx)
 	if complete {
 		err = errors.Join(err, checkSaved(o.Dir, check))
 	}
-	return resultOf(outcome), err
+	how := resultOf(outcome)
+	how.secrets = secrets
+	return how, err
 }
 
 // checkSaved passes the history in a run directory to the checker. A run that never began has none.

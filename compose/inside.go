@@ -22,6 +22,7 @@ import (
 	"pestle/faults/agent"
 	"pestle/internal/runclock"
 	"pestle/internal/rundir"
+	"pestle/internal/secret"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/services/learn"
@@ -119,7 +120,9 @@ func (a assignment) run(ctx context.Context, session *yamux.Session, begun func(
 	}
 	g.objects = runObjects{engine: g.engine, run: a.Run, dir: runPath, labels: a.Labels, image: a.Image, subnet: agent.Subnet{Prefix: a.Subnet}, user: "0:0", contained: true}
 	g.objects.network = g.objects.name("net")
+	g.objects.secrets = secret.NewHider(a.Secrets, a.Public)
 	o := checked(plan)
+	o.Secrets = g.objects.secrets
 	o.Plan = plan
 	o.Dir = runPath
 	o.Unskipped = a.Unskipped

@@ -13,6 +13,7 @@ import (
 	"github.com/docker/docker/api/types/mount"
 
 	"pestle/faults"
+	"pestle/internal/rundir"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -55,7 +56,7 @@ func (g *podGroup) installedMounts(command systems.Command) ([]mount.Mount, erro
 }
 
 // prepareInstalled lets a third-party system under test create the files its nodes need,
-// and makes the containers' user their owner.
+// and makes the containers' user their owner. The plan's secrets stay with the calling user.
 func (g *podGroup) prepareInstalled(ctx context.Context, site driver.Site) error {
 	companions, err := g.layout.Prepare(ctx, site)
 	if err != nil {
@@ -70,6 +71,9 @@ func (g *podGroup) prepareInstalled(ctx context.Context, site driver.Site) error
 		return nil // the containers run as this user, who already owns the files
 	}
 	return filepath.WalkDir(g.layout.Dir, func(path string, _ fs.DirEntry, err error) error {
+		if filepath.Base(path) == rundir.SecretsName {
+			return err
+		}
 		return errors.Join(err, os.Lchown(path, ordinaryUser, ordinaryUser))
 	})
 }

@@ -33,6 +33,7 @@ type Launch struct {
 	Dir     string                // absolute path of the run directory, which gets the run's files at its end
 	Version string                // the release that the program in the containers must have
 	Phase   func(driver.Progress) // receives the run's progress; may be nil
+	Learned func([]secret.Known)  // receives the secrets of the plan and the project at the end; may be nil
 
 	lesson *learn.Task // if it is set, the harness follows an example instead of running the plan
 }
@@ -63,7 +64,8 @@ type assignment struct {
 	Routes  map[string]string // where clients reach each address of a broker, by "BROKER ADDRESS"
 	Env     []string          // the variables of target.auth
 	Files   map[string][]byte // the files of target.auth, by their path in the containers
-	Secrets []string          // the texts that must not be stored
+	Secrets []secret.Known    // what must not be stored
+	Public  string            // see secret.NewHider
 
 	NoDiskFaults string // see heldDisks.noFaults
 
@@ -91,6 +93,10 @@ type launcher struct {
 // complete is false, the history in the run directory ends abruptly, and must not be judged.
 func (l Launch) Run(ctx context.Context) (out driver.Outcome, complete bool, err error) {
 	l.Progress = l.progress()
+	l.Plan, err = l.Plan.Revealed()
+	if err != nil {
+		return out, false, err
+	}
 	out, complete, err = l.attempt(ctx, "")
 	var refusal clockRefusal
 	if errors.As(err, &refusal) {
@@ -104,6 +110,7 @@ func (l Launch) Run(ctx context.Context) (out driver.Outcome, complete bool, err
 func (l Launch) attempt(ctx context.Context, unskipped string) (out driver.Outcome, complete bool, err error) {
 	r := &launcher{Launch: l}
 	r.task = assignment{Version: l.Version, Plan: l.Plan.Canonical(), Unskipped: unskipped, Lesson: l.lesson}
+	r.task.Secrets, r.task.Public = l.Plan.KnownSecrets(), l.Plan.PublicText()
 	r.task.OnClock = l.Plan.Compose != nil && l.Plan.SkipsTime() && unskipped == ""
 	if err = r.create(ctx); err == nil {
 		out, complete, err = r.attend(ctx)
@@ -112,9 +119,12 @@ func (l Launch) attempt(ctx context.Context, unskipped string) (out driver.Outco
 	}
 	err = errors.Join(err, r.close())
 	if err != nil {
-		err = rewordedError{err, strings.ReplaceAll(secret.Replacer(r.task.Secrets).Replace(err.Error()), runPath+"/", l.Dir+"/")}
+		err = rewordedError{err, strings.ReplaceAll(err.Error(), runPath+"/", l.Dir+"/")}
 	}
-	return out, complete, err
+	if l.Learned != nil {
+		l.Learned(r.task.Secrets)
+	}
+	return out, complete, secret.NewHider(r.task.Secrets, r.task.Public).Error(err)
 }
 
 // close removes every Docker object of the run, and disconnects from the engine.

@@ -19,7 +19,7 @@ import (
 
 	"pestle/compose/internal/stack"
 	"pestle/faults"
-	"pestle/internal/curl"
+	"pestle/internal/secret"
 	"pestle/internal/setup"
 	"pestle/scenarios"
 	"pestle/systems/target"
@@ -78,21 +78,22 @@ func (r *launcher) readProject(ctx context.Context) (err error) {
 		}
 	}
 	secrets, err := r.readCredentials(ctx)
-	r.task.Secrets = r.copy.SecretValues(ctx, secrets...)
+	r.task.Secrets = slices.Concat(r.task.Secrets, secrets, r.copy.KnownSecrets(ctx))
+	r.task.Public += r.copy.ServiceNames()
 	return err
 }
 
 // readCredentials passes on the variables and files of target.auth and of the inputs' requests,
-// and returns the secrets in them.
-func (r *launcher) readCredentials(ctx context.Context) (secrets []string, err error) {
+// and returns the secrets in the variables.
+func (r *launcher) readCredentials(ctx context.Context) (secrets []secret.Known, err error) {
 	plan := r.Plan
 	auth := *cmp.Or(plan.Target.Auth, new(target.Auth))
-	for _, name := range append(auth.Variables(), requestVariables(plan.Workload.Application)...) {
+	for _, name := range append(auth.Variables(), plan.Workload.Application.RequestVariables()...) {
 		value, err := r.copy.Credential(ctx, name)
 		if err != nil {
 			return nil, err
 		}
-		r.task.Env, secrets = append(r.task.Env, name+"="+value), append(secrets, value)
+		r.task.Env, secrets = append(r.task.Env, name+"="+value), append(secrets, secret.Known{Before: name, Value: value})
 	}
 	if plan.Target.Auth == nil {
 		return secrets, nil
@@ -107,23 +108,11 @@ func (r *launcher) readCredentials(ctx context.Context) (secrets []string, err e
 			return nil, fmt.Errorf("read a file of target.auth: %w", err)
 		}
 		*file = path.Join(runPath, authDir, strconv.Itoa(i)+"-"+path.Base(*file))
-		r.task.Files[*file], secrets = content, append(secrets, strings.TrimSpace(string(content)))
+		r.task.Files[*file] = content
 	}
 	plan.Target.Auth = &auth
 	r.task.Plan = plan.Canonical()
 	return secrets, nil
-}
-
-// requestVariables lists the variables of the inputs and of the requests before them. a may be nil.
-func requestVariables(a *scenarios.Application) []string {
-	names := a.HeaderVariables()
-	if a.OwnInputs() && a.Send.HTTP != nil {
-		for _, command := range a.Send.HTTP.Before {
-			names = append(names, curl.Variables(command)...)
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
 }
 
 // createProject creates the containers of the copy, with their files. It starts none of them.

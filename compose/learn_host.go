@@ -38,7 +38,7 @@ type classroom struct {
 
 // followExample starts the project, follows the example, and stores its path.
 func (h *projectHost) followExample(ctx context.Context, plan scenarios.Plan, task learn.Task) (err error) {
-	layout := driver.Layout{Plan: plan, Dir: runPath, Processes: scenarios.Cast(plan)}
+	layout := driver.Layout{Plan: plan, Dir: runPath, Processes: scenarios.Cast(plan), Secrets: h.objects.secrets}
 	tracer, err := layout.Follow(h)
 	if err != nil {
 		return err
@@ -263,4 +263,6 @@ func (c *classroom) Calls() (calls []learn.Call) {
 func (c *classroom) Failure() error                                  { return c.host.Failure() }
 func (c *classroom) Now() time.Time                                  { return time.Now() }
 func (c *classroom) Sleep(ctx context.Context, length time.Duration) { wait.Sleep(ctx, length) }
-func (c *classroom) Progress(line string)                            { c.host.options.Progress(c.host.Redact(line)) }
+func (c *classroom) Progress(line string) {
+	c.host.options.Progress(c.host.objects.secrets.Quoted(line))
+}

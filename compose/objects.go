@@ -11,6 +11,7 @@ import (
 	"pestle/compose/internal/relocate"
 	"pestle/faults/agent"
 	"pestle/internal/rundir"
+	"pestle/internal/secret"
 )
 
 // runObjects holds the settings and Docker objects that Pestle creates for all containers of a run.
@@ -22,7 +23,8 @@ type runObjects struct {
 	image   string
 	network string
 	subnet  agent.Subnet
-	user    string // uid:gid of the processes
+	user    string        // uid:gid of the processes
+	secrets *secret.Hider // hidden in the logs; may be nil
 
 	contained bool // the harness is in a container on the same networks
 }

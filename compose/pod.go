@@ -68,7 +68,7 @@ func (o *runObjects) makePod(ctx context.Context, pod *pod, command systems.Comm
 		return fmt.Errorf("start the network agent of %s: %w", pod.Name, err)
 	}
 	id, err := o.createContainer(ctx, pod, command, mounts)
-	pod.process = process{engine: o.engine, name: pod.Name, id: id, log: o.logPath(pod.Name)}
+	pod.process = process{engine: o.engine, name: pod.Name, id: id, log: o.logPath(pod.Name), secrets: o.secrets}
 	return err
 }
 
@@ -77,7 +77,7 @@ func (o *runObjects) makeSupervisedPod(ctx context.Context, pod *pod, command sy
 	if err := o.startAgent(ctx, pod, mounts); err != nil {
 		return fmt.Errorf("start the container of %s: %w", pod.Name, err)
 	}
-	pod.process = process{name: pod.Name, log: o.logPath(pod.Name), supervision: o.supervise(pod.supervisor, command)}
+	pod.process = process{name: pod.Name, log: o.logPath(pod.Name), secrets: o.secrets, supervision: o.supervise(pod.supervisor, command)}
 	return nil
 }
 

@@ -34,7 +34,7 @@ func (h *projectHost) runPreparations(ctx context.Context) error {
 		if err := h.awaitServers(p.Service); err != nil {
 			return err
 		}
-		what := h.Redact(strings.Join(p.Command, " ")) + " in " + p.Service
+		what := h.objects.secrets.Quoted(strings.Join(p.Command, " ")) + " in " + p.Service
 		h.options.Progress("running " + what)
 		if err := h.tryPreparation(ctx, p); err != nil {
 			return cmp.Or(ctx.Err(), setup.Error(setup.Target, fmt.Errorf("compose.prepare: run %s: %w", what, err),
@@ -79,9 +79,9 @@ func (h *projectHost) runPreparation(ctx context.Context, p stack.Preparation) e
 	if p.Container == "" {
 		var output bytes.Buffer
 		err := h.Exec(ctx, scenarios.ServiceProcess(p.Service), systems.Command{Args: p.Command}, &output, &output)
-		return withComplaint(err, h.Redact(output.String()))
+		return withComplaint(err, h.objects.secrets.Quoted(output.String()))
 	}
-	further := &process{engine: h.engine, name: p.Container, id: h.objects.name(p.Container), log: h.objects.logPath(p.Container), redactor: h.redactor}
+	further := &process{engine: h.engine, name: p.Container, id: h.objects.name(p.Container), log: h.objects.logPath(p.Container), secrets: h.objects.secrets}
 	exits := make(chan driver.Exit, 1)
 	further.start(ctx, context.Context.Err, func(e driver.Exit) { exits <- e })
 	exit := <-exits

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -19,6 +18,7 @@ import (
 
 	"pestle/internal/logtail"
 	"pestle/internal/runclock"
+	"pestle/internal/secret"
 	"pestle/internal/wait"
 	"pestle/run/driver"
 )
@@ -39,12 +39,12 @@ type process struct {
 
 	supervision *supervision // nil if it is the first process of its container
 
-	logStart  atomic.Int64      // the size of the log at the latest start
-	startedAt atomic.Int64      // the time of the latest start, in Unix ns
-	terminal  bool              // the container has a TTY, whose output is one plain stream
-	powerless atomic.Bool       // its output is dropped, because a child may outlive its disk by a moment
-	unfrozen  atomic.Bool       // it was to be paused, which the engine cannot do
-	redactor  *strings.Replacer // removes secrets from the log; may be nil
+	logStart  atomic.Int64  // the size of the log at the latest start
+	startedAt atomic.Int64  // the time of the latest start, in Unix ns
+	terminal  bool          // the container has a TTY, whose output is one plain stream
+	powerless atomic.Bool   // its output is dropped, because a child may outlive its disk by a moment
+	unfrozen  atomic.Bool   // it was to be paused, which the engine cannot do
+	secrets   *secret.Hider // hidden in the log; may be nil
 	// freezing keeps a pause from meeting the start of a further program, which can hang the container.
 	freezing  sync.RWMutex
 	frozen    atomic.Bool // the container is paused
@@ -194,13 +194,13 @@ func (p *process) runContainer(ctx context.Context, log *os.File, begun func()) 
 // because the log is only for people.
 func (p *process) copyOutput(log io.Writer, output io.Reader) {
 	log = mutedWriter{log, &p.powerless}
-	stdout, stderr := &redactingWriter{to: log, redactor: p.redactor}, &redactingWriter{to: log, redactor: p.redactor}
+	stdout, stderr := p.secrets.Writer(log), p.secrets.Writer(log)
 	if p.terminal {
 		_, _ = io.Copy(stdout, output)
 	} else {
 		_, _ = stdcopy.StdCopy(stdout, stderr, output)
 	}
-	_, _ = stdout.flush(), stderr.flush()
+	_, _ = stdout.Flush(), stderr.Flush()
 }
 
 // mutedWriter drops what is written while muted is set.

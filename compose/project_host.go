@@ -20,7 +20,6 @@ import (
 	"pestle/faults"
 	"pestle/internal/gap"
 	"pestle/internal/runclock"
-	"pestle/internal/secret"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/services/outside"
@@ -33,7 +32,6 @@ type projectHost struct {
 	*meters
 	task     assignment
 	services []*service
-	redactor *strings.Replacer
 	outside  *outside.StandIn // answers the calls to outside hosts, or is nil
 
 	beforeInputs func() error // runs once, before the first producer starts, and makes the files of the first start durable
@@ -46,7 +44,7 @@ type projectHost struct {
 var _ driver.Project = (*projectHost)(nil)
 
 func newProjectHost(g *podGroup, task assignment) *projectHost {
-	h := &projectHost{podGroup: g, meters: &meters{group: g}, task: task, redactor: secret.Replacer(task.Secrets)}
+	h := &projectHost{podGroup: g, meters: &meters{group: g}, task: task}
 	h.powerLoss = diskInjector{group: g}
 	h.disks.noFaults = task.NoDiskFaults
 	h.beforeInputs = sync.OnceValue(func() error { return cmp.Or(h.refusal(), h.disks.endSetup(h.ctx)) })
@@ -113,7 +111,7 @@ func (h *projectHost) adoptPods(ctx context.Context) error {
 }
 
 func (h *projectHost) adoptPod(ctx context.Context, p *pod) error {
-	p.process = process{engine: h.engine, name: p.Name, log: h.objects.logPath(p.Name), redactor: h.redactor}
+	p.process = process{engine: h.engine, name: p.Name, log: h.objects.logPath(p.Name), secrets: h.objects.secrets}
 	if p.place == placement.Shared {
 		return nil
 	}
@@ -276,6 +274,3 @@ func (h *projectHost) ProcessAt(address netip.Addr) (process, service string) {
 	}
 	return "", h.outside.HostAt(address)
 }
-
-// Redact implements driver.Project.
-func (h *projectHost) Redact(text string) string { return h.redactor.Replace(text) }

@@ -47,7 +47,7 @@ func uncancelable(ctx context.Context) (context.Context, context.CancelFunc) {
 
 // prepareWith gets the run's pods from a function, and names the faults that they cannot get.
 func (g *podGroup) prepareWith(ctx context.Context, l driver.Layout, makePods func(context.Context) error) (err error) {
-	g.layout = l
+	g.layout, g.objects.secrets = l, l.Secrets
 	g.evidence, err = g.engine.watch(g.ctx, g.objects.run, filepath.Join(l.Dir, eventsName))
 	if err != nil {
 		return err
@@ -194,6 +194,7 @@ func (g *podGroup) superviseClients(ctx context.Context, commandOf func(*pod) (s
 			return err
 		}
 		p.process.name, p.process.log = p.Name, g.objects.logPath(p.Name)
+		p.process.secrets = g.objects.secrets
 		p.process.supervision = g.objects.supervise(g.clients.supervisor, command)
 	}
 	return nil

@@ -311,7 +311,7 @@ func (h *projectHost) runHook(ctx context.Context, execute executor, s *service,
 	var output bytes.Buffer
 	err := execute(&s.pod.process, ctx, o, &output, &output)
 	if err != nil && output.Len() > 0 {
-		err = fmt.Errorf("%w: %.300s", err, strings.Join(strings.Fields(h.Redact(output.String())), " "))
+		err = fmt.Errorf("%w: %.300s", err, strings.Join(strings.Fields(h.objects.secrets.Quoted(output.String())), " "))
 	}
 	return err
 }

@@ -124,9 +124,9 @@ func (p *process) runSupervised(ctx context.Context, log *os.File, begun func())
 	p.setInput(conn)
 	defer p.setInput(nil)
 	begun()
-	stdout, stderr := &redactingWriter{to: log, redactor: p.redactor}, &redactingWriter{to: log, redactor: p.redactor}
+	stdout, stderr := p.secrets.Writer(log), p.secrets.Writer(log)
 	status, err := program.Wait(stdout, stderr)
-	_, _ = stdout.flush(), stderr.flush() // the log is only for people
+	_, _ = stdout.Flush(), stderr.Flush() // the log is only for people
 	if err != nil {
 		return driver.Exit{Err: fmt.Errorf("wait for %s: its container has stopped: %w", p.name, cmp.Or(ctx.Err(), err))}
 	}

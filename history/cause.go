@@ -22,9 +22,9 @@ func (e *Event) HasErrorCode() bool {
 	return e.What == CauseErrorCode || e.What == CauseAbortedByTarget
 }
 
-// completeCause gives a cause to a parsed Fail or Unknown line that has none. Until release
+// CompleteCause gives a cause to a Fail or Unknown line that has none. Until release
 // 0.10.0, only the text said it. No other code reads the text of an outcome.
-func (e *Event) completeCause() {
+func (e *Event) CompleteCause() {
 	if e.What != "" || e.Ev != Fail && e.Ev != Unknown {
 		return
 	}

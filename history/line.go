@@ -95,7 +95,7 @@ func appendString(dst []byte, s string) []byte {
 // unknown line without a cause gets one from its text.
 func ParseLine(line []byte) (Event, error) {
 	o, err := read(line)
-	o.event.completeCause()
+	o.event.CompleteCause()
 	return o.event, err
 }
 

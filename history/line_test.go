@@ -134,7 +134,7 @@ func TestLineRoundTrip(t *testing.T) {
 			What: text.Draw(t, "what"), Target: text.Draw(t, "target"), Edge: text.Draw(t, "edge"),
 			Ref: count.Draw(t, "ref"), Text: text.Draw(t, "text"),
 		}
-		want.completeCause()
+		want.CompleteCause()
 		got, err := ParseLine(AppendLine(nil, want))
 		if err != nil || got != want {
 			t.Fatalf("got %+v, %v\nwant %+v", got, err, want)

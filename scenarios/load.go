@@ -15,6 +15,8 @@ import (
 
 	"pestle/internal/form"
 	"pestle/internal/loopdisk"
+	"pestle/internal/rundir"
+	"pestle/internal/secret"
 	"pestle/internal/textfile"
 	"pestle/systems/target"
 )
@@ -419,7 +421,7 @@ func complete(root *form.Node, defaults string) error {
 	return err
 }
 
-// ReadPlan reads and checks a plan file. Errors name the file.
+// ReadPlan reads and checks a plan file, with the secrets beside it if it may read them. Errors name the file.
 func ReadPlan(path string) (Plan, error) {
 	data, err := form.ReadBounded(path, MaxPlan)
 	if err != nil {
@@ -430,15 +432,20 @@ func ReadPlan(path string) (Plan, error) {
 	if err != nil {
 		return Plan{}, fmt.Errorf("%s: %w", path, textfile.LocateJSON(text, err))
 	}
-	return p, nil
+	if secret.HasReference(string(text)) {
+		p.Secrets, err = rundir.ReadSecrets(filepath.Dir(path))
+	}
+	return p, err
 }
 
-// WritePlan writes the canonical encoding of p to path, replacing any existing contents.
+// WritePlan seals p and writes its canonical encoding to path, replacing any existing contents.
+// The values of its secrets go into a private file beside it.
 func WritePlan(path string, p Plan) error {
+	p = p.Sealed()
 	if err := os.WriteFile(path, p.Canonical(), 0o644); err != nil {
 		return fmt.Errorf("write plan: %w", err)
 	}
-	return nil
+	return rundir.WriteSecrets(filepath.Dir(path), p.Secrets)
 }
 
 // LoadSystem reads and validates a system file, which describes a system that has no built-in

@@ -55,6 +55,9 @@ type Plan struct {
 
 	Properties []string `json:"properties"` // Names of the properties that must hold.
 	Claims     []string `json:"claims"`     // Names of the situations that the run must reach at least once.
+
+	// Secrets has the values to which a sealed plan refers, by name. It is not part of the encoding.
+	Secrets map[string]string `json:"-"`
 }
 
 // SeedOf returns the seed for the random choices that are made when f is injected into real

@@ -192,7 +192,7 @@ func newFleet(o Options) (*fleet, error) {
 // identity returns the build, scenarios and overrides that identify the campaign described
 // by o.
 func (o Options) identity() (stored.Identity, error) {
-	id := stored.Identity{Schema: stored.RecordSchema, Pestle: campaign.Version(), Settings: append([]string{}, o.Settings...), Shard: o.Shard, Machine: Machine()}
+	id := stored.Identity{Schema: stored.RecordSchema, Pestle: campaign.Version(), Settings: append([]string{}, scenarios.SealSettings(o.Settings)...), Shard: o.Shard, Machine: Machine()}
 	for _, s := range o.Scenarios {
 		id.Scenarios = append(id.Scenarios, stored.Scenario{Name: s.Name, World: s.World, Text: s.hash(), File: s.File, Release: s.releaseFlag(o.Settings), Subject: s.subject(o.Settings, o.Subject, nil)})
 	}
@@ -508,7 +508,7 @@ func (f *fleet) show(doing, detail string) {
 func (f *fleet) summarize() result.Campaign {
 	c := result.Summarize(result.About{
 		Command: f.Command, Started: f.began.UTC().Format(time.RFC3339), Ended: f.ended, Error: f.stopError,
-		From: f.From, Seeds: f.Seeds, Settings: f.Settings, Scenarios: f.asked, Reproduce: f.reproduce,
+		From: f.From, Seeds: f.Seeds, Settings: scenarios.SealSettings(f.Settings), Scenarios: f.asked, Reproduce: f.reproduce,
 		Throughput:  result.Throughput{Workers: f.Parallel, Runs: f.progress.Now, Elapsed: int64(f.elapsed)},
 		Environment: campaign.Environment(),
 	}, f.Records)

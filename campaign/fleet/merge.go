@@ -12,6 +12,7 @@ import (
 
 	"pestle/campaign/result"
 	"pestle/campaign/stored"
+	"pestle/internal/rundir"
 	"pestle/reports"
 )
 
@@ -128,7 +129,7 @@ func copyDir(from, to string) error {
 	if err := os.RemoveAll(partial); err != nil {
 		return err
 	}
-	if err := os.CopyFS(partial, os.DirFS(from)); err != nil {
+	if err := rundir.CopyRun(from, partial); err != nil {
 		return err
 	}
 	return os.Rename(partial, to)

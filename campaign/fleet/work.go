@@ -105,7 +105,7 @@ func (b *jobRunner) run(ctx context.Context, j job) (result.Record, error) {
 	default:
 		r, err = b.runReal(ctx, plan, j)
 	}
-	r.Scenario, r.Seed, r.PlanHash = plan.Scenario, j.Seed, plan.Hash()
+	r.Scenario, r.Seed, r.PlanHash = plan.Scenario, j.Seed, plan.Sealed().Hash()
 	r.SetDrawn(plan)
 	r.Worked = int64(time.Since(began))
 	return r, err

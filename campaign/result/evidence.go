@@ -7,6 +7,7 @@ import (
 	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/reports"
+	"pestle/scenarios"
 )
 
 // Evidence holds what the conclusive runs of a scenario showed: those that passed or failed.
@@ -88,7 +89,7 @@ func RunCommand(file, world string, seed uint64, settings []string) string {
 		command += " --world " + format.Quoted(world)
 	}
 	command += fmt.Sprintf(" --seed %d", seed)
-	for _, setting := range settings {
+	for _, setting := range scenarios.SealSettings(settings) {
 		command += " --set " + format.Quoted(setting)
 	}
 	return command

@@ -73,6 +73,7 @@ type keptRuns struct {
 // try is an Oracle that is safe for concurrent use.
 func (k *keptRuns) try(ctx context.Context, plan scenarios.Plan, _ uint64) (Trial, error) {
 	j := k.job
+	j.Secrets = plan.Secrets
 	j.Plan, j.Dir = plan.Canonical(), filepath.Join(j.Dir, candidatesName, fmt.Sprint(k.made.Add(1)), filepath.Base(j.Dir))
 	result, err := j.run(ctx)
 	trial, err := trialOf(ctx, j.Dir, result, err)

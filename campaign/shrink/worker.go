@@ -26,6 +26,7 @@ const WorkerCommand = "shrink-worker"
 // job is a worker's input.
 type job struct {
 	Plan    json.RawMessage
+	Secrets map[string]string
 	World   string
 	Dir     string
 	Command string
@@ -44,6 +45,7 @@ func Work(ctx context.Context, in io.Reader) error {
 	if err != nil {
 		return err
 	}
+	plan.Secrets = j.Secrets
 	ctx, interrupt := context.WithCancel(compose.WithImage(ctx, j.Image))
 	defer interrupt()
 	go func() {

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"pestle/campaign/archive"
+	"pestle/internal/rundir"
 )
 
 // Site is the HTTP handler that serves a folder of campaigns and runs.
@@ -62,6 +63,10 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		} else {
 			s.front(w)
 		}
+		return
+	}
+	if strings.EqualFold(path.Base(path.Clean(r.URL.Path)), rundir.SecretsName) {
+		http.Error(w, "the values of a run's secrets are not served", http.StatusForbidden)
 		return
 	}
 	if path.Ext(r.URL.Path) != ".html" && !strings.HasSuffix(r.URL.Path, "/") {

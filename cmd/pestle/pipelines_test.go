@@ -16,6 +16,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"pestle/internal/rundir"
 	"pestle/internal/testsize"
 	"pestle/scenarios"
 	"pestle/systems/target"
@@ -95,6 +96,27 @@ func TestDocumentedPipelinesFitTheirTimeLimit(t *testing.T) {
 			runs := min(seeds, shards*int(budget/perRun))
 			if budget+buildAndGate > time.Hour || runs < minimum || shards > 1 && runs < seeds {
 				t.Errorf("%s, %s: %d of %d seeds fit into %v at %v each, and the policy needs %d", page, service, runs, seeds, budget, perRun, minimum)
+			}
+		}
+	}
+}
+
+func TestStaticDocumentedPipelinesUploadNoSecrets(t *testing.T) {
+	for _, page := range []string{"ci", "sharding"} {
+		for line := range strings.Lines(examplePipeline(t, page, "GitHub Actions")) {
+			if strings.Contains(line, "czf ") && !strings.Contains(line, " --exclude="+rundir.SecretsName+" ") {
+				t.Errorf("%s: the archive would have the secrets: %s", page, line)
+			}
+		}
+		var jobs map[string]yaml.Node
+		if err := yaml.Unmarshal([]byte(examplePipeline(t, page, "GitLab")), &jobs); err != nil {
+			t.Fatal(err)
+		}
+		for name, node := range jobs {
+			var job gitLabJob
+			hasRuns := node.Decode(&job) == nil && strings.Contains(strings.Join(job.Script, " "), " --out ")
+			if hasRuns && !slices.Contains(job.Artifacts.Exclude, "**/"+rundir.SecretsName) {
+				t.Errorf("%s: the job %s would upload the secrets", page, name)
 			}
 		}
 	}
@@ -332,8 +354,9 @@ type gitLabJob struct {
 	Parallel  int
 	Script    []string
 	Artifacts struct {
-		When  string
-		Paths []string
+		When    string
+		Paths   []string
+		Exclude []string
 	}
 }
 

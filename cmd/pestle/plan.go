@@ -55,6 +55,7 @@ run's plan.json, and the summary is written to standard error.`,
 				}
 				notes = append(notes, ofProject...)
 			}
+			plan = plan.Sealed()
 			summary := cmd.OutOrStdout()
 			if asJSON {
 				summary = cmd.ErrOrStderr()

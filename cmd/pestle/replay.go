@@ -199,6 +199,9 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 			return err
 		}
 	}
+	if _, err := plan.Revealed(); err != nil {
+		return err
+	}
 	if err := preflightRun(cmd, cmd.ErrOrStderr(), plan, o, f.json); err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -207,7 +208,7 @@ func reproduce(scenario string, seed uint64, f runFlags) string {
 	if f.noise != 0 {
 		line += fmt.Sprintf(" --noise %d", f.noise)
 	}
-	for _, s := range f.set {
+	for _, s := range scenarios.SealSettings(f.set) {
 		line += " --set " + format.Quoted(s)
 	}
 	return line
@@ -250,7 +251,8 @@ func executePlan(ctx context.Context, show *display, plan scenarios.Plan, o camp
 	}
 	result, err := campaign.Run(ctx, plan, o)
 	show.Done()
-	if errors.Is(err, campaign.ErrInUse) || errors.Is(err, campaign.ErrWorld) || errors.Is(err, campaign.ErrProgram) || errors.Is(err, scenarios.ErrUnsupported) {
+	usageErrors := []error{campaign.ErrInUse, campaign.ErrWorld, campaign.ErrProgram, scenarios.ErrUnsupported, scenarios.ErrMissingSecret}
+	if slices.ContainsFunc(usageErrors, func(kind error) bool { return errors.Is(err, kind) }) {
 		return result, err
 	}
 	if err != nil {

@@ -48,6 +48,7 @@ func clientCommand(use, short string, run func(context.Context, systems.System, 
 			if options.Plan, err = scenarios.ReadPlan(plan); err != nil {
 				return &exitError{Code: exitHarness, Err: err}
 			}
+			options.Plan, _ = options.Plan.Revealed() // a client in a container gets no secrets of the brokers
 			if len(options.Addresses) == 0 && !options.Plan.Target.Absent() {
 				return errors.New("give --address")
 			}

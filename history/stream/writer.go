@@ -9,11 +9,15 @@ import (
 	"sync"
 
 	"pestle/history"
+	"pestle/internal/secret"
 )
 
 // Writer appends one process's lines to its file. Its methods may be called
 // from several goroutines.
 type Writer struct {
+	// Secrets is hidden in the text of each line. Set it before the first Append; it may be nil.
+	Secrets *secret.Hider
+
 	mu   sync.Mutex
 	file *os.File
 	src  string
@@ -88,6 +92,7 @@ func (w *Writer) Append(e history.Event) (history.Event, error) {
 		e.T = Now()
 	}
 	e.T = max(e.T, w.t)
+	e = withoutSecrets(e, w.Secrets)
 	e.Src, e.Seq = w.src, w.seq+1
 	w.line = history.AppendLine(w.line[:0], e)
 	if len(w.line) > history.MaxLine {

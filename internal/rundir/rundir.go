@@ -11,6 +11,8 @@ const (
 	VerdictName = "verdict.json"  // the verdict, for programs
 	ReportName  = "report.html"   // the verdict, for people
 
+	SecretsName = "secrets.json" // the values of the plan's secrets; never part of a result
+
 	LogTimesName    = "log-times.ndjson"  // when the brokers' logs grew
 	BrokerStateName = "broker-state.json" // what the brokers said about their own state
 

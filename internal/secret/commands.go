@@ -27,12 +27,8 @@ var (
 	shellWord = regexp.MustCompile(quotedWord + `|[;|&]|[^\s;|&"']+`)
 )
 
-// argument is a secret with the text that stands before it. Together they are distinctive even if
-// the secret is short.
-type argument struct{ before, secret string }
-
 // secretArguments returns the secrets of the commands in a text.
-func secretArguments(text string, word *regexp.Regexp) (found []argument) {
+func secretArguments(text string, word *regexp.Regexp) (found []Known) {
 	words := slices.DeleteFunc(word.FindAllString(text, -1), func(w string) bool { return w == "-" }) // the items of a YAML list
 	for i, w := range words {
 		if len(w) > 1 && (w[0] == '"' || w[0] == '\'') && w[len(w)-1] == w[0] {
@@ -50,7 +46,7 @@ func secretArguments(text string, word *regexp.Regexp) (found []argument) {
 			options = nil
 		}
 		for _, option := range options {
-			if a := secretAt(option, words[i:]); a.secret != "" && !notSecret.MatchString(a.secret) {
+			if a := secretAt(option, words[i:]); a.Value != "" && !notSecret.MatchString(a.Value) {
 				found = append(found, a)
 			}
 		}
@@ -62,28 +58,29 @@ func secretArguments(text string, word *regexp.Regexp) (found []argument) {
 var notSecret = regexp.MustCompile(`^(\$[A-Z_]+|\$[({].*|\{[\w.-]+\}|[\];|&]|` + Hidden + `)$`)
 
 // secretAt returns the secret that the first word introduces, if that word is the option.
-func secretAt(option string, words []string) (a argument) {
+func secretAt(option string, words []string) (a Known) {
 	name := strings.TrimRight(option, ":+")
 	short := len(name) == 2
 	if strings.HasSuffix(option, "+") && words[0] == name && len(words) > 2 {
-		return argument{words[1], words[2]}
+		return Known{Before: words[1], Value: words[2]}
 	}
 	bundled := short && strings.HasSuffix(option, ":") && strings.HasPrefix(words[0], "-") && strings.HasSuffix(words[0], name[1:]) && !strings.Contains(words[0], ":")
 	if (words[0] == name || bundled) && len(words) > 1 {
-		a = argument{words[0], words[1]}
+		a = Known{Before: words[0], Value: words[1]}
 	} else if value, attached := strings.CutPrefix(words[0], name); attached && (short || strings.HasPrefix(value, "=")) {
-		a = argument{name, strings.TrimPrefix(value, "=")}
+		a = Known{Before: name, Value: strings.TrimPrefix(value, "=")}
 	}
 	if strings.HasSuffix(option, ":") {
-		user, password, _ := strings.Cut(a.secret, ":")
-		return argument{user + ":", password}
+		user, password, _ := strings.Cut(a.Value, ":")
+		return Known{Before: user + ":", Value: password}
 	}
 	return a
 }
 
-// pattern matches the argument in a command line, a list or a mapping. YAML may fold its spaces.
-func (a argument) pattern() *regexp.Regexp {
+// pattern matches the secret after its mark in a command line, a list or a mapping. Its group is
+// the secret, whose spaces YAML may fold.
+func (k Known) pattern() *regexp.Regexp {
 	quote := func(text string) string { return regexp.QuoteMeta(strings.ToValidUTF8(text, "\uFFFD")) }
-	words := strings.Join(strings.Fields(quote(a.secret)), `\s+`)
-	return regexp.MustCompile(`(` + quote(a.before) + `[\s"',\\=:|>-]*)` + words + `(\W|$)`)
+	words := strings.Join(strings.Fields(quote(k.Value)), `\s+`)
+	return regexp.MustCompile(quote(k.Before) + `[\s"',\\=:|>-]*(` + words + `)`)
 }

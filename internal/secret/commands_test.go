@@ -18,7 +18,7 @@ func TestPasswordsInCommandsAreRedactedInEveryForm(t *testing.T) {
 			for _, argv := range [][]string{words, {"sh", "-c", line + " && true"}} {
 				plan, _ := json.Marshal(map[string]any{"run": argv})
 				var r Redactor
-				r.LearnJSON(plan)
+				r.SearchCommand(argv)
 				for _, got := range []string{string(r.JSON(plan)), r.Text(line), r.Text("[" + strings.Join(argv, ", ") + "]"), r.Text("- " + strings.Join(argv, "\n- "))} {
 					if strings.Contains(got, "zq9") || strings.Contains(got, "6379") != strings.Contains(line, "6379") {
 						t.Errorf("%s became %s", line, got)
@@ -33,7 +33,7 @@ func FuzzLearningCommands(f *testing.F) {
 	f.Add(`["sh", "-c", "redis-cli -a 'x y'; curl -u a:b"]`)
 	f.Fuzz(func(t *testing.T, text string) {
 		var r Redactor
-		r.LearnJSON([]byte(text))
+		r.SearchLists(text)
 		if got := r.JSON([]byte(text)); json.Valid([]byte(text)) && !json.Valid(got) {
 			t.Errorf("%s became invalid: %s", text, got)
 		}

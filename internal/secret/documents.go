@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"html"
 	"regexp"
+	"slices"
 	"strings"
 
 	"pestle/internal/document"
@@ -20,6 +21,32 @@ var (
 
 // JSON redacts the strings of a JSON text, and keeps every other byte.
 func (r *Redactor) JSON(data []byte) []byte {
+	return replaceStrings(data, func(previous, between, value string) string {
+		if r.marksNext(previous, between, value) {
+			return Hidden
+		}
+		return hideByForm(r.hider().inString(value))
+	})
+}
+
+// JSON hides the secrets in the strings of a JSON text, and keeps every other byte.
+func (h *Hider) JSON(data []byte) []byte {
+	return replaceStrings(data, func(_, _, value string) string { return h.inString(value) })
+}
+
+// isCode matches one word, which may have hyphens, underscores or dots after its first character.
+var isCode = regexp.MustCompile(`^\w[\w.-]*$`)
+
+// inString hides the secrets in a JSON string. A single word may be a key or a code.
+func (h *Hider) inString(value string) string {
+	if isCode.MatchString(value) {
+		return h.Own(value)
+	}
+	return h.Quoted(value)
+}
+
+// replaceStrings calls change with each string of a JSON text, the one before it, and what separates them.
+func replaceStrings(data []byte, change func(previous, between, value string) string) []byte {
 	var out bytes.Buffer
 	previous, end := "", 0
 	for _, at := range jsonString.FindAllIndex(data, -1) {
@@ -30,13 +57,7 @@ func (r *Redactor) JSON(data []byte) []byte {
 		if json.Unmarshal(literal, &value) != nil {
 			value = string(literal[1 : len(literal)-1])
 		}
-		redacted := r.Text(value)
-		if r.marksNext(previous, between, value) {
-			redacted = Hidden
-			if r.learning {
-				r.rememberArgument(argument{previous, value})
-			}
-		}
+		redacted := change(previous, between, value)
 		previous = value
 		if redacted != value {
 			literal, _ = document.Line(redacted) // a string always encodes
@@ -50,7 +71,7 @@ func (r *Redactor) JSON(data []byte) []byte {
 // marksNext reports whether a JSON string is the key or the flag of a secret that follows it.
 func (r *Redactor) marksNext(previous, between, value string) bool {
 	switch {
-	case between == "," && r.arguments[argument{previous, value}] != nil:
+	case between == "," && slices.Contains(r.known, Known{Before: previous, Value: value}):
 		return true
 	case between == "," && flagWord.MatchString(previous):
 		return isVariable(previous, value) && !syntax.MatchString(value)
@@ -62,7 +83,7 @@ func (r *Redactor) marksNext(previous, between, value string) bool {
 func (r *Redactor) JSONLines(data []byte) []byte {
 	var out bytes.Buffer
 	for line := range bytes.Lines(data) {
-		if r.suspect(string(line)) {
+		if text := string(line); mentionsWord(text) || r.hider().mayBeIn(text) {
 			line = r.JSON(line)
 		}
 		out.Write(line)

@@ -1,8 +1,6 @@
 package secret
 
 import (
-	"cmp"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,89 +9,116 @@ import (
 // Finder collects the secrets in the configuration of programs, which may print them. Its zero
 // value is ready to use.
 type Finder struct {
-	// ForDigest limits the search to rules that never change. A digest leaves out the secrets of
-	// what it hashes, so a new rule would make an unchanged project differ from its stored subject.
-	ForDigest bool
-
-	found   []string
-	learned Redactor
+	known  []Known
+	stable []string // what the rules of ForDigest have found
 }
 
 var (
-	// inConfiguration matches a password in a URL, after a flag or a key, and in a JAAS entry. It
-	// would also match prose, so a Redactor does not use it.
-	inConfiguration = regexp.MustCompile(`(?i)://[^/\s:@]*:([^\s@/]+)@|://(\w{12,})@|(?:pass(?:word|wd)?|pwd|secret|token|masterauth|--auth|cli\s.*-a)["']?(?:[ \t]*[=:][ \t]*|[ \t]+)(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"';,}]+))|\buser_\w+="([^"\n]+)"`)
-
 	comment = regexp.MustCompile(`(?m)^\s*(#|//|--|%).*`)
 	envLine = regexp.MustCompile(`(?m)^(?:export )?(\w+)=(.*)`)
 )
 
-// Add adds values that are known to be secret.
-func (f *Finder) Add(values ...string) { f.found = append(f.found, values...) }
+// Known returns the secrets that f has found.
+func (f *Finder) Known() []Known { return slices.Clone(f.known) }
 
-// SearchVariable searches an environment variable or a build argument.
-func (f *Finder) SearchVariable(name, value string) {
-	f.search(value)
-	if !f.ForDigest {
-		f.learned.LearnVariable(name, value)
-	} else if secretName.MatchString(name) && !plainName.MatchString(name) {
-		f.Add(strings.Split(value, "\n")...)
+// Add adds secrets that were found in another way.
+func (f *Finder) Add(secrets ...Known) {
+	for _, k := range secrets {
+		if strings.TrimSpace(k.Value) != "" && !HasReference(k.Value) && !slices.Contains(f.known, k) {
+			f.known = append(f.known, k)
+		}
 	}
+}
+
+// AddFile adds the content of a file that holds nothing but a secret.
+func (f *Finder) AddFile(content string) {
+	f.Add(Known{Value: strings.TrimSpace(content)})
+	f.stable = append(f.stable, strings.Split(strings.TrimSpace(content), "\n")...)
+}
+
+// SearchVariable searches an environment variable, a build argument or a setting.
+func (f *Finder) SearchVariable(name, value string) {
+	f.searchStableVariable(name, value)
+	if isVariable(name, value) {
+		f.Add(Known{Before: name, Value: value})
+	}
+	f.SearchText(value)
 }
 
 // SearchCommand searches the words of command lines.
 func (f *Finder) SearchCommand(words []string) {
 	line := strings.Join(words, " ")
-	f.search(line)
-	if !f.ForDigest {
-		f.learned.learnValue(line)
+	f.searchStable(line)
+	f.SearchText(line)
+	for i, word := range words {
+		name, value, _ := strings.Cut(word, "=")
+		if i > 0 && flagWord.MatchString(words[i-1]) && isVariable(words[i-1], word) && !syntax.MatchString(word) {
+			f.Add(Known{Before: words[i-1], Value: word})
+		} else if !strings.ContainsRune(name, ' ') && flagWord.MatchString(name) && isVariable(name, value) {
+			f.Add(Known{Before: name, Value: value})
+		}
+		f.SearchText(word)
 	}
 }
 
 // SearchFile searches the text of a configuration file or an env file.
 func (f *Finder) SearchFile(text string) {
-	f.search(comment.ReplaceAllString(text, ""))
-	for _, match := range envLine.FindAllStringSubmatch(text, -1) {
-		f.SearchVariable(match[1], strings.Trim(match[2], "\"' \r"))
-	}
-}
-
-func (f *Finder) search(text string) {
-	for _, match := range inConfiguration.FindAllStringSubmatch(text, -1) {
-		f.Add(match[1:]...)
-	}
-}
-
-// Values returns the secrets, the longest first. It drops those that occur in the public text, such
-// as a password that is the name of an image. Hiding those would reveal them, and garble a log.
-func (f *Finder) Values(public string) []string {
-	const shortest = 4
-	public = "true false none required password secret " + public
-	values := slices.Concat(f.found, f.learned.found)
-	for _, value := range values {
-		plain, _ := url.PathUnescape(value) // empty if it is not escaped properly
-		values = append(values, plain)
-	}
-	values = slices.DeleteFunc(values, func(v string) bool { return len(v) < shortest || strings.Contains(public, v) })
-	if !f.ForDigest {
-		for _, value := range values {
-			values = append(values, spellings(value)...)
+	for _, value := range f.searchStable(comment.ReplaceAllString(text, "")) {
+		if !plainValue.MatchString(value) {
+			f.Add(Known{Value: value})
 		}
 	}
-	return longestFirst(values)
-}
-
-// longestFirst sorts secrets and drops repeats. One secret may contain another.
-func longestFirst(secrets []string) []string {
-	slices.SortFunc(secrets, func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) })
-	return slices.Compact(secrets)
-}
-
-// Replacer returns what replaces secrets, which are ordered as by Finder.Values.
-func Replacer(secrets []string) *strings.Replacer {
-	var pairs []string
-	for _, secret := range secrets {
-		pairs = append(pairs, secret, Hidden)
+	for _, match := range envLine.FindAllStringSubmatch(text, -1) {
+		value := strings.Trim(match[2], "\"' \r")
+		f.SearchVariable(match[1], value)
+		if uncommented, _, hasComment := strings.Cut(value, " #"); hasComment && isName(match[1]) {
+			f.Add(Known{Before: match[1], Value: strings.Trim(uncommented, "\"' ")})
+		}
 	}
-	return strings.NewReplacer(pairs...)
+}
+
+// SearchLists searches the commands of a JSON or YAML text.
+func (f *Finder) SearchLists(text string) { f.Add(secretArguments(text, listWord)...) }
+
+// SearchText searches a value or a command line for the secrets that it marks itself.
+func (f *Finder) SearchText(text string) {
+	for _, key := range privateKey.FindAllString(text, -1) {
+		f.Add(Known{Value: key})
+	}
+	for line := range strings.Lines(text) {
+		if mentionsWord(line) {
+			hideMarked(line, func(k Known) { f.Add(k) })
+		}
+	}
+	for _, match := range urlPassword.FindAllStringSubmatch(text, -1) {
+		f.addUnlessPlain(Known{Before: match[1], Value: match[2]})
+	}
+	for _, match := range urlToken.FindAllStringSubmatch(text, -1) {
+		f.addUnlessPlain(Known{Value: match[2] + match[4]})
+	}
+	for _, match := range addressPassword.FindAllStringSubmatch(text, -1) {
+		f.addUnlessPlain(Known{Before: match[1], Value: match[2]})
+	}
+	for _, value := range wholeSecrets(text) {
+		f.Add(Known{Value: value})
+	}
+	f.SearchLists(text)
+}
+
+func (f *Finder) addUnlessPlain(k Known) {
+	if !plainValue.MatchString(k.Value) {
+		f.Add(k)
+	}
+}
+
+// SearchData searches a message. It takes only distinctive values, because a field such as
+// account_key is seldom secret.
+func (f *Finder) SearchData(text string) {
+	var all Finder
+	all.SearchText(text)
+	for _, k := range all.known {
+		if IsDistinctive(k.Value) && !placeholder.MatchString(k.Value) {
+			f.Add(k)
+		}
+	}
 }

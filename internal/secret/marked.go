@@ -7,7 +7,7 @@ import (
 
 // This file finds the secrets that the text before them marks as secret.
 
-// markers match what may stand before a secret. The first group of each is the name, which may be empty.
+// markers match what may stand before a secret. The first group of each is the name.
 var markers = []struct {
 	pattern *regexp.Regexp
 	marks   func(name, line string) bool
@@ -20,7 +20,7 @@ var markers = []struct {
 		return isName(name) && !proseWord.MatchString(name)
 	}},
 	{regexp.MustCompile(`\B--?([\w.-]+)["']?,?[ \t]+`), func(name, _ string) bool { return isName(name) }},
-	{regexp.MustCompile(`(?i)()(?:^[ \t]*(?:requirepass|masterauth)["']?,?|\bbearer|authorization["']?[=:][ \t]*["']?basic)[ \t]+`), func(_, _ string) bool { return true }},
+	{regexp.MustCompile(`(?i)(^[ \t]*(?:requirepass|masterauth)["']?,?|\bbearer|authorization["']?[=:][ \t]*["']?basic)[ \t]+`), func(_, _ string) bool { return true }},
 }
 
 var (
@@ -33,7 +33,7 @@ var (
 )
 
 // hideMarked replaces the marked secrets of a line, and passes each to found.
-func hideMarked(line string, found func(secret string)) string {
+func hideMarked(line string, found func(Known)) string {
 	for _, marker := range markers {
 		var out strings.Builder
 		done := 0
@@ -44,10 +44,10 @@ func hideMarked(line string, found func(secret string)) string {
 			}
 			value, quote := valueAt(line[start:])
 			secret := strings.Trim(value, `\"'`)
-			if plainValue.MatchString(secret) || syntax.MatchString(value) {
+			if plainValue.MatchString(secret) || HasReference(secret) || syntax.MatchString(value) {
 				continue
 			}
-			found(secret)
+			found(Known{Before: line[at[2]:at[3]], Value: secret})
 			out.WriteString(line[done:start] + quote + Hidden + quote)
 			done = start + len(value)
 		}

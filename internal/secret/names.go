@@ -27,7 +27,7 @@ var (
 
 // isName reports whether a variable, key or flag holds a secret, as DB_PW does and ROUTING_KEY does not.
 func isName(name string) bool {
-	if !mentionsWord(name) {
+	if !mentionsWord(name) || HasReference(name) {
 		return false
 	}
 	words := wordBoundary.ReplaceAllString(name, "${1}_${2}")
@@ -38,10 +38,12 @@ func isName(name string) bool {
 }
 
 // plainValue matches a switch, a variable, a placeholder of a scenario, or the path of a key file.
-var plainValue = regexp.MustCompile(`^(|(?i:true|false|yes|no|on|off|none)|\$\{\w+\}|\{[a-z_.-]+\}|[\w{}.-]*/[\w{}./-]+\.(key|pem)|` + Hidden + `)$`)
+var plainValue = regexp.MustCompile(`^(|(?i:true|false|yes|no|on|off|none)|\$\{\w+\}|\$[A-Z][A-Z_]*|\{[a-z_.-]+\}|[\w{}.-]*/[\w{}./-]+\.(key|pem)|` + Hidden + `)$`)
 
 // isVariable reports whether a variable's name marks its value as a secret.
-func isVariable(name, value string) bool { return isName(name) && !plainValue.MatchString(value) }
+func isVariable(name, value string) bool {
+	return isName(name) && !plainValue.MatchString(value) && !HasReference(value)
+}
 
 // Stored subjects depend on this pattern too, because they have no digest of such a file.
 var fileName = regexp.MustCompile(`(?i)secret|passw|token|credential|^\.env|\.(env|key|pem|p12|pfx|jks|creds)$`)
@@ -59,6 +61,6 @@ func MayBeIn(setting string) bool {
 		return true
 	}
 	var r Redactor
-	r.LearnCommands(value)
+	r.SearchLists(value)
 	return r.Text(value) != value
 }

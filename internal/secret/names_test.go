@@ -34,7 +34,7 @@ func TestEveryUseKnowsEverySecretName(t *testing.T) {
 		}
 		var f Finder
 		f.SearchVariable(name, value)
-		if !slices.Contains(f.Values(""), value) {
+		if NewHider(f.Known(), "").Quoted(value) != Hidden {
 			t.Errorf("a Finder misses %s", name)
 		}
 		if !MayBeIn("application.env." + name + "=" + value) {
@@ -50,7 +50,7 @@ func TestWhatAReplayNeedsIsKept(t *testing.T) {
 	}
 	for _, v := range variables {
 		var r Redactor
-		r.LearnVariable(v[0], v[1])
+		r.SearchVariable(v[0], v[1])
 		for _, text := range forms(v[0], v[1]) {
 			if got := r.Text(text); got != text {
 				t.Errorf("%s became %s", text, got)
@@ -61,7 +61,7 @@ func TestWhatAReplayNeedsIsKept(t *testing.T) {
 		}
 		var f Finder
 		f.SearchVariable(v[0], v[1])
-		if found := f.Values(""); len(found) > 0 {
+		if found := f.Known(); len(found) > 0 {
 			t.Errorf("a Finder takes %s for the secrets %q", v[0], found)
 		}
 	}
@@ -73,11 +73,10 @@ func TestAFinderKnowsEveryFormOfConfiguration(t *testing.T) {
 		"secret hunter2-value", "token=hunter2-value", "masterauth hunter2-value", "server --auth hunter2-value", "my-cli -h a -a hunter2-value",
 		`user_me="hunter2-value"`, "export DB_PW='hunter2-value'",
 	} {
-		for _, f := range []Finder{{}, {ForDigest: true}} {
-			f.SearchFile(text)
-			if !slices.Contains(f.Values(""), "hunter2-value") {
-				t.Errorf("with ForDigest=%v, the secrets of %s are %q", f.ForDigest, text, f.Values(""))
-			}
+		var f Finder
+		f.SearchFile(text)
+		if NewHider(f.Known(), "").Quoted("hunter2-value") != Hidden || f.ForDigest("").Replace("hunter2-value") != Hidden {
+			t.Errorf("the secrets of %s are %q, and for a digest %q", text, f.known, f.stable)
 		}
 	}
 }
@@ -85,18 +84,18 @@ func TestAFinderKnowsEveryFormOfConfiguration(t *testing.T) {
 func TestAFinderKnowsThePasswordsOfCommands(t *testing.T) {
 	var f Finder
 	f.SearchCommand([]string{"mysqladmin", "-phunter2", "ping"})
-	if got := f.Values(""); !slices.Equal(got, []string{"hunter2"}) {
+	if got := f.Known(); !slices.Equal(got, []Known{{Before: "-p", Value: "hunter2"}}) {
 		t.Errorf("the secrets are %q", got)
 	}
 }
 
 func TestDigestsLeaveOutWhatTheyAlwaysDid(t *testing.T) {
-	f := Finder{ForDigest: true}
+	var f Finder
 	for name, value := range map[string]string{"DB_PW": "a&b c", "IDEMPOTENCY_KEY": "order", "PSK": "newer", "ROUTING_KEY": "created", "DSN": "me:newer2@tcp(db)/"} {
 		f.SearchVariable(name, value)
 	}
 	f.SearchCommand([]string{"mysqladmin", "-pnewer3"})
-	if got := f.Values(""); !slices.Equal(got, []string{"a&b c", "order"}) {
+	if got := f.ForDigest("").Replace("a&b c order newer created newer2 newer3"); got != "REDACTED REDACTED newer created newer2 newer3" {
 		t.Errorf("the secrets are %q", got)
 	}
 }

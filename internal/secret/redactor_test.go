@@ -47,7 +47,9 @@ func TestOrdinaryTextIsKept(t *testing.T) {
 
 func TestSecretsOfThePlanAreRedactedWithoutTheirKeys(t *testing.T) {
 	var r Redactor
-	r.LearnJSON([]byte(`{"flags":["--pass","first-one","--x-token=second-one"],"env":{"API_KEY":"third-one"},"address":"a://u:fourth-one@h"}`))
+	r.SearchCommand([]string{"--pass", "first-one", "--x-token=second-one"})
+	r.SearchVariable("API_KEY", "third-one")
+	r.SearchText("a://u:fourth-one@h")
 	if got := r.Text("saw first-one second-one third-one fourth-one"); strings.Contains(got, "-one") {
 		t.Errorf("got %q", got)
 	}
@@ -55,10 +57,10 @@ func TestSecretsOfThePlanAreRedactedWithoutTheirKeys(t *testing.T) {
 
 func TestALearnedSecretIsRedactedInEverySpelling(t *testing.T) {
 	var r Redactor
-	r.LearnVariable("DB_PW", `zq9 it's "zq8" & zq7`)
-	r.LearnVariable("SIGNING_KEY", "zq6-first\nzq5-second\n")
-	r.LearnVariable("DSN", "me:zq4-mysql@tcp(db:3306)/shop")
-	r.LearnVariable("PASS", "zq3")
+	r.SearchVariable("DB_PW", `zq9 it's "zq8" & zq7`)
+	r.SearchVariable("SIGNING_KEY", "zq6-first\nzq5-second\n")
+	r.SearchVariable("DSN", "me:zq4-mysql@tcp(db:3306)/shop")
+	r.SearchVariable("PASS", "zq3")
 	for _, text := range []string{
 		`DB_PW: zq9 it's "zq8" & zq7`, `DB_PW: 'zq9 it''s "zq8" & zq7'`, "DB_PW: >-\n  zq9 it's\n  \"zq8\" & zq7\n", `saw "zq9 it's \"zq8\" \u0026 zq7"`,
 		`--set 'DB_PW=zq9 it'\''s "zq8" & zq7'`, "GET /?x=zq9+it%27s+%22zq8%22+%26+zq7", "saw zq5-second", "saw zq4-mysql", "PASS: zq3",
@@ -74,7 +76,7 @@ func TestALearnedSecretIsRedactedInEverySpelling(t *testing.T) {
 
 func TestASecretIsRedactedIfItsLineWasCut(t *testing.T) {
 	var r Redactor
-	r.LearnVariable("SECRET_KEY_BASE", "0123456789abcdef")
+	r.SearchVariable("SECRET_KEY_BASE", "0123456789abcdef")
 	long := strings.Repeat("x ", minCutLine)
 	for text, want := range map[string]string{
 		long + "0123456789\nnext": long + "REDACTED\nnext",
@@ -90,7 +92,7 @@ func TestASecretIsRedactedIfItsLineWasCut(t *testing.T) {
 func TestAPublicWordIsRedactedOnlyWhereItIsASecret(t *testing.T) {
 	r := Redactor{Public: []string{"orders"}}
 	plan := []byte(`{"topic":"orders","env":{"DB_PW":"orders"}}`)
-	r.LearnJSON(plan)
+	r.SearchVariable("DB_PW", "orders")
 	if got := string(r.JSON(plan)); got != `{"topic":"orders","env":{"DB_PW":"REDACTED"}}` {
 		t.Errorf("got %s", got)
 	}
@@ -122,7 +124,7 @@ func TestASecretWithAwkwardCharactersIsRedactedWhole(t *testing.T) {
 		{"DB_PW", "zq1äzq2/zq3", `saw "zq1\u00e4zq2\/zq3"`},
 	} {
 		var r Redactor
-		r.LearnVariable(c.name, c.value)
+		r.SearchVariable(c.name, c.value)
 		if got := r.Text(c.printed); strings.Contains(got, "zq") {
 			t.Errorf("%q became %q", c.printed, got)
 		}

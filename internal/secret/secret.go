@@ -1,14 +1,16 @@
-// Package secret is Pestle's one detector of secrets. It hides them in text that is logged, printed
-// or attached to a bug report. It reads no file and no variable itself.
+// Package secret is Pestle's one detector of secrets. It hides them in text that is stored, printed
+// or attached to a bug report. It writes no file itself.
 //
-// Hide replaces tokens and the passwords of URLs in a message. A Finder collects the secrets in the
-// configuration of programs, to remove them from their output. A Redactor cleans whole files.
+// A Finder learns the secrets in the configuration of programs. A Hider removes those from the
+// programs' output, and a Sealer replaces them in settings by their names. A Redactor cleans the
+// files of a bug report. Hide replaces tokens and the passwords of URLs in a message.
+//
+//	var f secret.Finder
+//	f.SearchVariable("DB_PW", "hunter2")
+//	h := secret.NewHider(f.Known(), "")
+//	h.Quoted("login with hunter2 failed") // login with REDACTED failed
 //
 //	secret.Hide("GET http://ann:hunter2@mq1/stats") // GET http://ann:xxxxx@mq1/stats
-//
-//	var r secret.Redactor
-//	r.LearnVariable("DB_PW", "hunter2")
-//	r.Text("login with hunter2 failed") // login with REDACTED failed
 package secret
 
 import "regexp"

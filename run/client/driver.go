@@ -83,7 +83,7 @@ func Run(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	files, m, err := open(o.Dir, o.Name, config)
+	files, m, err := open(o.Dir, o.Name, config, o.Plan.Hider())
 	if err != nil {
 		return err
 	}

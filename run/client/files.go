@@ -9,6 +9,7 @@ import (
 
 	"pestle/history/stream"
 	"pestle/internal/rundir"
+	"pestle/internal/secret"
 	"pestle/scenarios"
 	"pestle/workload"
 )
@@ -78,7 +79,7 @@ func Reconcile(plan scenarios.Plan, dir, name string) error {
 	if err != nil {
 		return err
 	}
-	b, _, err := open(dir, name, config)
+	b, _, err := open(dir, name, config, nil)
 	if err != nil {
 		return err
 	}
@@ -88,7 +89,7 @@ func Reconcile(plan scenarios.Plan, dir, name string) error {
 
 // open opens a process's state and history files, truncates torn last lines and appends any
 // missing history lines. It returns the files and the workload machine resumed from them.
-func open(dir, name string, config workload.Config) (*clientFiles, workload.Machine, error) {
+func open(dir, name string, config workload.Config, secrets *secret.Hider) (*clientFiles, workload.Machine, error) {
 	if _, _, err := config.Resume(nil, nil); err != nil { // with no state or history, an error can only come from the plan
 		return nil, nil, fmt.Errorf("plan: %w", err)
 	}
@@ -115,6 +116,7 @@ func open(dir, name string, config workload.Config) (*clientFiles, workload.Mach
 	if err != nil {
 		return nil, nil, errors.Join(err, state.Close())
 	}
+	writer.Secrets = secrets
 	b := &clientFiles{past: content, state: state, history: writer}
 	for _, e := range lacking {
 		if _, err := writer.Append(e); err != nil {

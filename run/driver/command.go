@@ -13,6 +13,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/processgroup"
 	"pestle/internal/rundir"
 	"pestle/services/app"
 	"pestle/systems"
@@ -112,19 +113,21 @@ func (l *runner) commandLog(f faults.Fault) string {
 // line, the exit status and the end of the output.
 func (l *runner) runProgram(ctx context.Context, c *userCommand, words []string) (text string, err error) {
 	args, env := l.expandCommand(ctx, c.fault, words)
-	line := strings.Join(args, " ")
-	log, err := os.OpenFile(l.commandLog(c.fault), os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o644)
+	line := l.Secrets.Quoted(strings.Join(args, " "))
+	log, err := processgroup.OpenLog(l.commandLog(c.fault), l.Secrets)
 	if err != nil {
 		return err.Error(), err
 	}
 	defer log.Close()
-	if _, err := fmt.Fprintf(log, "running %q\n", args); err != nil {
+	if _, err := fmt.Fprintf(log.Input, "running %q\n", args); err != nil {
 		return err.Error(), err
 	}
-	from, _ := log.Seek(0, io.SeekEnd) // if this fails, the quoted output only starts earlier
+	log.Sync()
+	from := log.Size() // if that is not known, the quoted output only starts earlier
 
 	runFault := l.runtime.FaultRunner() // cannotRunCommands has checked that there is one
-	kill, err := runFault(ctx, c.fault, systems.Command{Args: args, Env: env}, log)
+	kill, err := runFault(ctx, c.fault, systems.Command{Args: args, Env: env}, log.Input)
+	log.Sync()
 	c.kills = append(c.kills, kill)
 	if _, described := errors.AsType[*app.CommandError](err); described {
 		return err.Error(), err
@@ -134,14 +137,19 @@ func (l *runner) runProgram(ctx context.Context, c *userCommand, words []string)
 		status = "failed (" + err.Error() + ")"
 	}
 	text = fmt.Sprintf("%.200s %s", line, status)
-	if output := lastOutput(log, from); output != "" {
+	if output := lastOutput(l.commandLog(c.fault), from); output != "" {
 		text += ": " + output
 	}
 	return text, err
 }
 
-// lastOutput returns the end of what was written to log after an offset, on one line.
-func lastOutput(log *os.File, from int64) string {
+// lastOutput returns the end of what was written to a log after an offset, on one line.
+func lastOutput(path string, from int64) string {
+	log, err := os.Open(path)
+	if err != nil {
+		return ""
+	}
+	defer log.Close()
 	end, _ := log.Seek(0, io.SeekEnd) // if the log cannot be read, nothing is quoted
 	from = min(end, max(from, end-app.QuotedOutput))
 	tail := make([]byte, end-from)

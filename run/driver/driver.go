@@ -27,6 +27,7 @@ import (
 	"pestle/internal/runclock"
 	"pestle/internal/rundir"
 	"pestle/internal/runnote"
+	"pestle/internal/secret"
 	"pestle/internal/setup"
 	"pestle/internal/wait"
 	"pestle/run"
@@ -71,6 +72,10 @@ type Options struct {
 	WouldMiss func(topic string, ids map[string]bool) bool
 	// Verdict returns the verdict on the events so far, for Progress.Found. It may be nil.
 	Verdict func() checker.Verdict
+
+	// Secrets is hidden in all that the run writes and returns. If it is nil, the run learns the
+	// secrets of the plan, the environment and the files of the user's programs.
+	Secrets *secret.Hider
 
 	// Unskipped is a clause that says why a plan that skips time runs without such a clock.
 	Unskipped string
@@ -186,7 +191,19 @@ type runner struct {
 // Run executes the plan and closes the host before it returns. An error, such as
 // systems.ErrMissing, is a failure of the harness or its environment. The history holds the
 // events up to that failure.
-func Run(ctx context.Context, o Options) (Outcome, error) {
+func Run(ctx context.Context, o Options) (out Outcome, err error) {
+	o.Plan, err = o.Plan.Revealed()
+	if err != nil {
+		return Outcome{}, errors.Join(err, o.Host.Close())
+	}
+	if o.Secrets == nil {
+		o.Secrets = o.Plan.Hider(o.Plan.SecretsOfFiles()...)
+	}
+	out, err = runRevealed(ctx, o)
+	return secret.HideIn(o.Secrets, out), o.Secrets.Error(err)
+}
+
+func runRevealed(ctx context.Context, o Options) (Outcome, error) {
 	inside, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	l := &runner{Options: o, incarnations: map[string]int{}, callbacks: make(chan func(), 64), ctx: inside, activeFaults: map[int]faults.Fault{}, began: runclock.Real()}
@@ -227,7 +244,7 @@ func Run(ctx context.Context, o Options) (Outcome, error) {
 // prepare sets up the directories, the host, the state machine and the history streams. It
 // starts no processes.
 func (l *runner) prepare(ctx context.Context) error {
-	layout := Layout{Plan: l.Plan, Dir: l.Dir, Processes: scenarios.Cast(l.Plan)}
+	layout := Layout{Plan: l.Plan, Dir: l.Dir, Processes: scenarios.Cast(l.Plan), Secrets: l.Secrets}
 	if err := layout.makeDirs(); err != nil {
 		return err
 	}
@@ -239,7 +256,7 @@ func (l *runner) prepare(ctx context.Context) error {
 		return err
 	}
 	l.use(system)
-	l.runtime = app.RuntimeOf(l.Plan, l.Host)
+	l.runtime = app.RuntimeOf(l.Plan, l.Host, l.Secrets)
 	if l.desk, err = quiet.Open(filepath.Join(l.Dir, quiet.Dir)); err != nil {
 		return err
 	}
@@ -285,6 +302,7 @@ func (l *runner) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	l.history.file.Secrets = l.Secrets
 	if err := l.openApplication(ctx); err != nil {
 		return errors.Join(err, l.history.file.Close())
 	}

@@ -9,6 +9,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/rundir"
+	"pestle/internal/secret"
 	"pestle/run/quiet"
 	"pestle/scenarios"
 	"pestle/services/app"
@@ -24,6 +25,7 @@ type Layout struct {
 	Plan      scenarios.Plan
 	Dir       string // absolute path of the run directory, which holds plan.json, history/, logs/, state/ and data/<broker>/
 	Processes []scenarios.Process
+	Secrets   *secret.Hider // what the Host must hide in the logs; may be nil
 }
 
 // Site holds paths and addresses as a run's processes see them, for example from inside a
@@ -126,5 +128,5 @@ func (l Layout) Follow(project Project) (*app.Follower, error) {
 	if err := l.makeDirs(); err != nil {
 		return nil, err
 	}
-	return app.Follow(l.Dir, project)
+	return app.Follow(l.Dir, project, l.Secrets)
 }

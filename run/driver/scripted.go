@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"pestle/internal/processgroup"
 	"pestle/internal/rundir"
 	"pestle/run"
 	"pestle/systems"
@@ -23,7 +23,7 @@ import (
 // scriptedRun is the state of a run of a systems.Scripted.
 type scriptedRun struct {
 	systems.Scripted
-	log      *os.File
+	log      *processgroup.Log
 	started  map[string]time.Time // when each node was first started
 	wasReady map[string]bool      // nodes that have been ready at least once
 }
@@ -34,7 +34,7 @@ func (l *runner) startScripted(ctx context.Context) error {
 	if !ok {
 		return nil
 	}
-	log, err := os.Create(l.logOfScripted("admin"))
+	log, err := processgroup.OpenLog(l.logOfScripted("admin"), l.Secrets)
 	if err != nil {
 		return fmt.Errorf("create the log of the client program: %w", err)
 	}
@@ -42,7 +42,7 @@ func (l *runner) startScripted(ctx context.Context) error {
 	if named, ok := system.(*described.System); ok {
 		named.NameConsumers(l.consumersByChannel())
 	}
-	started, err := system.StartAdmin(ctx, l.nodes, l.Plan.Workload.Topic, log)
+	started, err := system.StartAdmin(ctx, l.nodes, l.Plan.Workload.Topic, log.Input)
 	if err == nil {
 		l.system = started
 	}

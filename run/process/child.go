@@ -14,6 +14,7 @@ import (
 	"pestle/faults"
 	"pestle/faults/clock/vdso"
 	"pestle/internal/processgroup"
+	"pestle/internal/secret"
 	"pestle/systems"
 )
 
@@ -40,6 +41,7 @@ type child struct {
 	wrapped      bool               // at its latest graceful stop, the instance had a wrapper without a handler for the signal
 	swallowed    bool               // see Host.SwallowedStop
 	killed       bool               // the tree has been sent SIGKILL
+	output       *processgroup.Log  // of the latest start
 	logStart     int64              // the size of the log at the latest start
 	incarnations int                // number of times that the process was started
 }
@@ -73,16 +75,16 @@ func (n *spawner) do(what func() error) error {
 
 // start starts or restarts c, with its output appended to its log. The caller must close
 // c.tree after the program's exit.
-func (n *spawner) start(c *child, at *bridge) (*processgroup.Program, error) {
+func (n *spawner) start(c *child, at *bridge, secrets *secret.Hider) (*processgroup.Program, error) {
 	if c.process != nil {
 		return nil, fmt.Errorf("start %s: it is already running (pid %d)", c.name, c.process.Pid)
 	}
-	log, err := os.OpenFile(c.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+	log, err := processgroup.OpenLog(c.log, secrets)
 	if err != nil {
 		return nil, fmt.Errorf("start %s: open its log: %w", c.name, err)
 	}
 	defer log.Close()
-	c.logStart, _ = log.Seek(0, io.SeekEnd) // 0 after an error
+	c.output, c.logStart = log, log.Size()
 	command := c.Command
 	if c.underTracer != nil {
 		command = c.underTracer(command)
@@ -90,7 +92,7 @@ func (n *spawner) start(c *child, at *bridge) (*processgroup.Program, error) {
 	program, err := processgroup.Start(context.Background(), processgroup.Command{
 		Args: limited(command.Args, c.openFiles), Env: command.Env, Dir: command.Dir, User: command.User,
 		Scope: processgroup.OwnTree, DiesWithThread: true,
-		PipeStdin: true, Stdout: log, Stderr: log,
+		PipeStdin: true, Stdout: log.Input, Stderr: log.Input,
 		Via: func(cmd *exec.Cmd) error {
 			return n.do(func() error { return at.within(c.pod, cmd.Start) })
 		},

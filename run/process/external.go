@@ -44,7 +44,8 @@ func (b *externalBroker) name() string { return scenarios.BrokerName(b.number) }
 // commandFor builds a user-supplied command that controls the external broker b. It takes
 // the command's scenario key, such as "start", and its command line.
 func (h *Host) commandFor(b *externalBroker, command string, args []string) brokerCommand {
-	d := brokerCommand{Broker: b.name(), Key: fmt.Sprintf("target.running.%d.%s", b.number-1, command), Args: args, Log: h.logOf(b.name())}
+	d := brokerCommand{Broker: b.name(), Key: fmt.Sprintf("target.running.%d.%s", b.number-1, command), Args: args, Dir: h.layout.Dir}
+	d.secrets, d.ended = h.layout.Secrets, h.ctx.Done()
 	if command == "start" {
 		d.Address = b.Address
 	}

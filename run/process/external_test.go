@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"pestle/internal/rundir"
 	"pestle/internal/testport"
 	"pestle/internal/tracer"
 	"pestle/run/driver"
@@ -93,7 +94,10 @@ func own(t *testing.T) owned {
 		Address: address, Start: []string{program, asBroker, address, pid},
 		Kill: signal("KILL"), Stop: signal("TERM"), Pause: signal("STOP"), Resume: signal("CONT"),
 	}
-	if err := (brokerCommand{Address: o.Address, Args: o.Start, Log: filepath.Join(o.dir, "log")}).run(t.Context()); err != nil {
+	if err := os.MkdirAll(filepath.Join(o.dir, rundir.LogsDir), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := (brokerCommand{Broker: "broker-1", Address: o.Address, Args: o.Start, Dir: o.dir}).run(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	o.answers() // once it responds, its pid file exists
@@ -192,12 +196,11 @@ func TestRestoreAfterHarnessIsKilled(t *testing.T) {
 	for listens(o.Address) { // a killed process keeps its port until it gets a CPU
 		time.Sleep(pollEvery)
 	}
-	log := filepath.Join(o.dir, "log")
 	var run strings.Builder
 	for _, d := range []brokerCommand{
-		{Broker: "broker-1", Key: "resume", Args: o.Resume, Log: log},
-		{Broker: "broker-1", Key: "start", Address: o.Address, Args: o.Start, Log: log},
-		{Broker: "broker-2", Key: "resume", Args: []string{"false"}, Log: log},
+		{Broker: "broker-1", Key: "resume", Args: o.Resume, Dir: o.dir},
+		{Broker: "broker-1", Key: "start", Address: o.Address, Args: o.Start, Dir: o.dir},
+		{Broker: "broker-2", Key: "resume", Args: []string{"false"}, Dir: o.dir},
 		{Broker: "broker-2", Key: "resume"},
 	} {
 		if err := json.NewEncoder(&run).Encode(d); err != nil {

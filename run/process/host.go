@@ -196,7 +196,7 @@ func (h *Host) Start(process string) error {
 	defer h.mu.Unlock()
 	c := h.children[process]
 	h.volumes[process].Idle(false)
-	program, err := h.spawner.start(c, h.bridge)
+	program, err := h.spawner.start(c, h.bridge, h.layout.Secrets)
 	if err != nil {
 		return err
 	}
@@ -235,6 +235,7 @@ func (h *Host) await(c *child, incarnation int, program *processgroup.Program) {
 	closing, crashedBy, stopping := h.closing, c.crashedBy, c.stopping
 	c.crashedBy = nil
 	logStart := c.logStart
+	c.output.Sync()
 	h.mu.Unlock()
 	h.reportDiskEffects(c.name)
 	e := exitOf(c.name, incarnation, program.State(), err)

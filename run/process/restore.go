@@ -13,6 +13,9 @@ import (
 	"time"
 
 	"pestle/internal/processgroup"
+	"pestle/internal/rundir"
+	"pestle/internal/secret"
+	"pestle/scenarios"
 )
 
 const (
@@ -37,7 +40,10 @@ type brokerCommand struct {
 	Address string   // for a start command, the address on which the broker will listen; otherwise ""
 	Key     string   // the command's key in the scenario file
 	Args    []string // the command line; empty if there is nothing to restore
-	Log     string   // file that receives the command's output
+	Dir     string   // the run directory, in which the broker's log receives the command's output
+
+	secrets *secret.Hider
+	ended   <-chan struct{} // closed when nobody needs the output any more
 }
 
 // run runs the command. A start command succeeds as soon as the broker listens. The command
@@ -74,25 +80,24 @@ func (d brokerCommand) run(ctx context.Context) error {
 // start starts the command in its own session, so that it is detached from the terminal and
 // its children outlive this process.
 func (d brokerCommand) start() (ended <-chan error, err error) {
-	log, err := os.OpenFile(d.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+	path := rundir.Log(d.Dir, d.Broker)
+	log, err := processgroup.OpenDetachedLog(path, d.secrets, d.ended)
 	if err != nil {
 		return nil, err
 	}
 	defer log.Close()
-	info, err := log.Stat()
-	if err != nil {
-		return nil, err
-	}
-	program, err := processgroup.Start(context.Background(), processgroup.Command{Args: d.Args, Scope: processgroup.Detached, Stdout: log, Stderr: log})
+	from := log.Size()
+	program, err := processgroup.Start(context.Background(), processgroup.Command{Args: d.Args, Scope: processgroup.Detached, Stdout: log.Input, Stderr: log.Input})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", d.Key, err)
 	}
 	done := make(chan error, 1)
 	go func() {
 		err := program.Wait()
+		log.Sync()
 		if err != nil {
-			output, _ := os.ReadFile(d.Log) // if the log is unreadable, the error simply quotes no output
-			err = fmt.Errorf("%s %q: %w: %.300s", d.Key, d.Args, err, bytes.TrimSpace(output[min(int(info.Size()), len(output)):]))
+			output, _ := os.ReadFile(path) // if the log is unreadable, the error simply quotes no output
+			err = fmt.Errorf("%s %q: %w: %.300s", d.Key, d.Args, err, bytes.TrimSpace(output[min(int(from), len(output)):]))
 		}
 		done <- err
 	}()
@@ -119,6 +124,8 @@ func PayDebts(run io.Reader) error {
 		}
 		pending[d.Broker] = d
 	}
+	ended := make(chan struct{})
+	defer close(ended)
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	var errs []error
@@ -126,6 +133,8 @@ func PayDebts(run io.Reader) error {
 		if len(d.Args) == 0 {
 			continue
 		}
+		plan, _ := scenarios.ReadPlan(rundir.Plan(d.Dir)) // without it, the environment's secrets are still hidden
+		d.secrets, d.ended = plan.Hider(), ended
 		all.Go(func() {
 			if err := d.run(context.Background()); err != nil {
 				mu.Lock()

@@ -53,6 +53,8 @@ func (s *session) respond(request []byte) ([]byte, error) {
 			s.Progress(p)
 		}
 		return nil, nil
+	case kind == message.KindSecrets:
+		return json.Marshal(s.Plan.Secrets)
 	case kind == message.KindEnd:
 		var end message.End
 		if err := json.Unmarshal(body, &end); err != nil {

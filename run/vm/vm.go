@@ -72,9 +72,15 @@ func ExecLog(dir string) string { return rundir.Log(dir, message.ExecLog) }
 // Run runs a plan and fills the run directory. If ctx is cancelled, the guest ends the run as
 // the process world does. The error matches systems.ErrMissing if something is not installed.
 func Run(ctx context.Context, o Options) (Result, error) {
+	o.Plan = o.Plan.Sealed()
 	plan := o.Plan.Canonical()
+	revealed, err := o.Plan.Revealed()
+	if err != nil {
+		return Result{}, err
+	}
+	o.Plan.Secrets = revealed.Secrets
 	if o.Replay != "" {
-		if recorded, err := scenarios.ReadPlan(rundir.Plan(o.Replay)); err == nil && bytes.Equal(recorded.Canonical(), plan) {
+		if recorded, err := scenarios.ReadPlan(rundir.Plan(o.Replay)); err == nil && bytes.Equal(recorded.Sealed().Canonical(), plan) {
 			if plan, err = os.ReadFile(rundir.Plan(o.Replay)); err != nil { // another build may have encoded it differently
 				return Result{}, err
 			}

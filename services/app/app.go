@@ -153,7 +153,14 @@ func (a *App) Close() error {
 }
 
 // note writes a note about the service.
-func (a *App) note(n appnote.Note) { a.Loop.Note(history.AppNote(n)) }
+func (a *App) note(n appnote.Note) {
+	e := history.AppNote(n)
+	switch n.(type) {
+	case appnote.Effect, appnote.EffectsUnknown, appnote.SetAside, appnote.Unanswered: // their text is the service's
+		e.Text = a.Runtime.Quoted(e.Text)
+	}
+	a.Loop.Note(e)
+}
 
 // post runs a function on the main loop, unless ctx is done first. Any goroutine may call it.
 func (a *App) post(ctx context.Context, do func()) {

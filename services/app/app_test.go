@@ -26,7 +26,7 @@ func TestAddressesOfNamedProcesses(t *testing.T) {
 		Processes: []scenarios.Service{{Name: "api", Instances: 2}, {Name: "db", Instances: 1, Store: true}},
 		Send:      &scenarios.Send{HTTP: &scenarios.SendHTTP{URL: "http://{api.listen}/{id}"}},
 	}
-	a.Runtime = RuntimeOf(a.Plan, host)
+	a.Runtime = RuntimeOf(a.Plan, host, nil)
 	got := a.scope(a.instance("application-api-2")).expand("{listen} {db.port} {api-1.port} {url} ${url}")
 	if want := "127.0.0.1:22 10 21 redis://broker:1 ${url}"; got != want {
 		t.Errorf("got %q, want %q", got, want)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pestle/faults"
+	"pestle/internal/secret"
 	"pestle/internal/wait"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -32,9 +33,6 @@ type Project interface {
 	// ProcessAt returns the process that has an address, and its service. For an outside host, it
 	// returns no process and the host's name.
 	ProcessAt(netip.Addr) (process, service string)
-
-	// Redact removes the project's secrets from a text.
-	Redact(string) string
 }
 
 // standIn is a Project that answers the calls to outside hosts. Its methods are those of a Runtime.
@@ -61,6 +59,7 @@ const (
 
 // containers is the Runtime of a Compose project.
 type containers struct {
+	*secret.Hider
 	project   Project
 	forFaults bool // its commands may kill or stop any process of their container
 }
@@ -79,18 +78,18 @@ func (r containers) Exec(ctx context.Context, process string, c systems.Command)
 	if len(complaint) == 0 { // the engine says on standard output that there is no such program
 		complaint = output.data
 	}
-	return nil, []byte(r.Redact(string(complaint))), err
+	return nil, complaint, err
 }
 
 func (r containers) FaultRunner() FaultRunner {
-	return containers{project: r.project, forFaults: true}.runFault
+	return containers{Hider: r.Hider, project: r.project, forFaults: true}.runFault
 }
 
 // runFault runs a program in the container of the fault's target. What it leaves running stays.
 func (r containers) runFault(ctx context.Context, f faults.Fault, c systems.Command, log *os.File) (kill func(), err error) {
 	output, err := outputOf(ctx, r, f.Target, c, time.Duration(f.CommandTimeout()))
 	if err == nil {
-		_, err = log.WriteString(r.Redact(string(output)))
+		_, err = log.Write(output)
 	}
 	return func() {}, err
 }
@@ -141,5 +140,3 @@ func (r containers) OutsideRefusals() []string {
 	}
 	return nil
 }
-
-func (r containers) Redact(text string) string { return r.project.Redact(text) }

@@ -2,6 +2,7 @@ package app
 
 import (
 	"pestle/internal/appnote"
+	"pestle/internal/secret"
 	"pestle/services/internal/steps"
 	"pestle/workload"
 )
@@ -13,8 +14,8 @@ type Follower struct {
 }
 
 // Follow begins to listen to the tracers of a project's instances. The caller must call Close.
-func Follow(dir string, project Project) (*Follower, error) {
-	f := &Follower{runtime: containers{project: project}}
+func Follow(dir string, project Project, secrets *secret.Hider) (*Follower, error) {
+	f := &Follower{runtime: containers{Hider: secrets, project: project}}
 	var err error
 	f.Watcher, err = steps.Listen(steps.Config{
 		Dir: dir, FindIDs: idsOfAnyForm,

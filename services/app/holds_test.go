@@ -16,6 +16,8 @@ type scriptedRuntime struct {
 	outputs []string
 }
 
+func (*scriptedRuntime) Quoted(text string) string { return text }
+
 func (r *scriptedRuntime) Exec(_ context.Context, _ string, c systems.Command) (stdout, complaint []byte, err error) {
 	if c.Args[len(c.Args)-1] == "/proc/net/tcp6" {
 		return nil, nil, errors.New("no IPv6")

@@ -26,9 +26,9 @@ func (a *App) readInvariant() {
 	var output []byte
 	var err error
 	a.Loop.Block(func() { output, err = a.runCommand(a.background, a.spec.Invariant, listWithin) })
-	read := sampleOf(output, a.Runtime.Redact)
+	read := sampleOf(output, a.Runtime.Quoted)
 	if err != nil {
-		read.Failure = a.Runtime.Redact(explainFailure(err))
+		read.Failure = explainFailure(err)
 	}
 	a.invariant.worked = a.invariant.worked || err == nil
 	a.invariant.failure = read.Failure

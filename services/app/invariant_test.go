@@ -32,7 +32,7 @@ func TestOnlyASilentExitCodeOneGetsTheHintAboutGrep(t *testing.T) {
 		{"exit status 1", "no such table", false},
 		{"exit status 127", "", false},
 	} {
-		text := explainFailure(&CommandError{args: []string{"check"}, cause: errors.New(c.cause), complaint: []byte(c.complaint)})
+		text := explainFailure(&CommandError{line: "check", cause: errors.New(c.cause), complaint: []byte(c.complaint)})
 		if strings.Contains(text, "grep") != c.want {
 			t.Errorf("%+v: got %q", c, text)
 		}

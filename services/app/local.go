@@ -11,6 +11,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/processgroup"
+	"pestle/internal/secret"
 	"pestle/internal/wait"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -26,6 +27,7 @@ type CommandStarter interface {
 
 // local is the Runtime of processes on this machine.
 type local struct {
+	*secret.Hider
 	plan    scenarios.Plan
 	placer  Placer         // nil if the host runs no service
 	starter CommandStarter // nil if the host runs no command faults
@@ -86,8 +88,6 @@ func (r local) PeerAt(address string) (process, name string) {
 	}
 	return "", ""
 }
-
-func (local) Redact(text string) string { return text }
 
 // OutsideEffects returns nil, because only a Compose project has a stand-in for outside hosts.
 func (local) OutsideEffects(scenarios.CallPattern) []byte { return nil }

@@ -72,7 +72,7 @@ func (a *App) scenarioCheck(s scope, name string, first bool) wait.Check {
 		return httpCheck(s.expand(ready.HTTP))
 	case ready.Log != "":
 		// A container may be running before its first start is asked for, so its whole log counts.
-		return logCheck(rundir.Log(a.site.Dir, name), s.expand(ready.Log), first)
+		return logCheck(rundir.Log(a.site.Dir, name), a.Runtime.Quoted(s.expand(ready.Log)), first)
 	}
 	command := s.command(ready.Command)
 	return func(ctx context.Context) error {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"pestle/faults"
+	"pestle/internal/secret"
 	"pestle/internal/wait"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -25,7 +26,7 @@ const (
 // project. It hides every difference between the two. Its methods are safe for concurrent use.
 type Runtime interface {
 	// Exec runs a command to its end beside a process. If the command fails, complaint is the
-	// output that says why, without secrets.
+	// output that says why.
 	Exec(ctx context.Context, process string, c systems.Command) (stdout, complaint []byte, err error)
 
 	// FaultRunner returns the function that runs the programs of command faults, or nil if the
@@ -49,8 +50,8 @@ type Runtime interface {
 	// OutsideRefusals returns a sentence for each service and outside host whose calls get no answer.
 	OutsideRefusals() []string
 
-	// Redact removes the secrets that the runtime knows from a text.
-	Redact(text string) string
+	// Quoted hides the run's secrets in a text; see secret.Hider.
+	Quoted(text string) string
 }
 
 // FaultRunner runs one program of a command fault to its end or to the fault's timeout, and appends
@@ -58,11 +59,11 @@ type Runtime interface {
 type FaultRunner func(ctx context.Context, f faults.Fault, c systems.Command, log *os.File) (kill func(), err error)
 
 // RuntimeOf returns the Runtime of a host.
-func RuntimeOf(plan scenarios.Plan, host Host) Runtime {
+func RuntimeOf(plan scenarios.Plan, host Host, secrets *secret.Hider) Runtime {
 	if project, ok := host.(Project); ok {
-		return containers{project: project}
+		return containers{Hider: secrets, project: project}
 	}
-	here := local{plan: plan}
+	here := local{Hider: secrets, plan: plan}
 	here.placer, _ = host.(Placer)
 	here.starter, _ = host.(CommandStarter)
 	return here
@@ -70,13 +71,13 @@ func RuntimeOf(plan scenarios.Plan, host Host) Runtime {
 
 // CommandError is the failure of a command. Its text has the command line and the end of the output.
 type CommandError struct {
-	args      []string
+	line      string
 	cause     error
 	complaint []byte
 }
 
 func (e *CommandError) Error() string {
-	text := fmt.Sprintf("%.200q failed: %v", strings.Join(e.args, " "), e.cause)
+	text := fmt.Sprintf("%.200q failed: %v", e.line, e.cause)
 	end := e.complaint[max(0, len(e.complaint)-QuotedOutput):]
 	if words := strings.Fields(string(end)); len(words) > 0 {
 		text += ": " + strings.ToValidUTF8(strings.Join(words, " "), "")
@@ -97,7 +98,7 @@ func outputOf(ctx context.Context, r Runtime, process string, c systems.Command,
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	return nil, &CommandError{args: c.Args, cause: err, complaint: complaint}
+	return nil, &CommandError{line: r.Quoted(strings.Join(c.Args, " ")), cause: err, complaint: []byte(r.Quoted(string(complaint)))}
 }
 
 // cappedBuffer is a buffer that fails instead of growing beyond maxOutput.

@@ -221,7 +221,7 @@ func (a *App) noteSteps(list []steps.Step) {
 func stepNote(number int, s steps.Step, runtime Runtime) appnote.Step {
 	return appnote.Step{
 		Number: number, Service: s.Service, Key: s.Key, Name: s.Name,
-		Sample: runtime.Redact(s.Sample), Child: s.Child, ByPosition: s.ByPosition, Continues: s.Continues, SameCall: s.SameCall, Medium: s.Medium,
+		Sample: runtime.Quoted(s.Sample), Child: s.Child, ByPosition: s.ByPosition, Continues: s.Continues, SameCall: s.SameCall, Medium: s.Medium,
 	}
 }
 

@@ -272,7 +272,7 @@ func (f finding) scenario(named string, settings []string) (name string, source 
 		if plan, err = scenarios.Expand(parsed.In(f.Run.World), f.Run.Seed); err != nil {
 			continue
 		}
-		if plan.Hash() == f.Run.PlanHash {
+		if plan.Sealed().Hash() == f.Plan.Sealed().Hash() {
 			return name, source, nil
 		}
 		err = fmt.Errorf("with seed %d it gives another plan than the run used", f.Run.Seed)

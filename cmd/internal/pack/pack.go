@@ -36,6 +36,7 @@ import (
 	"pestle/reports"
 	"pestle/reports/evidence"
 	"pestle/run/vm"
+	"pestle/scenarios"
 )
 
 // Limits in bytes, before compression. They keep an archive under GitHub's limit of 25 MB for
@@ -123,7 +124,7 @@ func Write(o Options) (Result, error) {
 	if _, err := os.Lstat(p.Archive); err == nil {
 		return Result{}, fmt.Errorf("%s exists already; remove it, or name another file with --out", p.Archive)
 	}
-	for _, step := range []func(Options) error{p.measure, p.learnSecrets, p.addRunFiles, p.addImage, p.addScenario, p.addLogs, p.addHistory, p.addReport} {
+	for _, step := range []func(Options) error{p.measure, p.learnSecrets, p.addPlan, p.addRunFiles, p.addImage, p.addScenario, p.addLogs, p.addHistory, p.addReport} {
 		if err := step(o); err != nil {
 			return Result{}, err
 		}
@@ -203,7 +204,25 @@ func (p *packer) measure(o Options) (err error) {
 	return nil
 }
 
-// addRunFiles adds the plan, the verdict, the faults, the brokers' view and their configuration.
+// addPlan adds the plan, with the names of its secrets. A plan of an earlier release has their values.
+func (p *packer) addPlan(Options) error {
+	data, err := p.read(rundir.PlanName, maxTotal/4)
+	if data == nil {
+		return err
+	}
+	sealed := p.finding.Plan.Sealed()
+	if !bytes.Equal(sealed.Canonical(), p.finding.Plan.Canonical()) {
+		data = sealed.Canonical()
+		p.planRedacted = true
+	}
+	p.add(rundir.PlanName, data)
+	if names := secret.References(string(data)); len(names) > 0 {
+		p.omit("The values of the plan's secrets are left out. Set %s in the environment before you reproduce the run.", strings.Join(names, " and "))
+	}
+	return nil
+}
+
+// addRunFiles adds the verdict, the faults, the brokers' view and their configuration.
 func (p *packer) addRunFiles(Options) error {
 	f := &p.finding
 	if logs := f.Run.BrokerLogs; logs != nil { // before reports shorten the lines, which could split a key from its secret
@@ -218,17 +237,13 @@ func (p *packer) addRunFiles(Options) error {
 		return err
 	}
 	p.add(rundir.VerdictName, p.redactor.JSON(verdict))
-	for _, name := range []string{rundir.PlanName, rundir.FaultsName, rundir.BrokerStateName, rundir.SimulationName} {
+	for _, name := range []string{rundir.FaultsName, rundir.BrokerStateName, rundir.SimulationName} {
 		data, err := p.read(name, maxTotal/4)
 		if err != nil {
 			return err
 		}
 		if data != nil {
 			p.add(name, p.redactor.JSON(data))
-		}
-		if name == rundir.PlanName && !bytes.Equal(data, p.files[name]) {
-			p.planRedacted = true
-			p.omit("The secrets that Pestle recognises in the plan are replaced by %s. Put in your own values before you reproduce the run.", secret.Hidden)
 		}
 	}
 	for _, pattern := range []string{"*.conf", "*.properties", "rabbitmq/*.conf"} {
@@ -254,7 +269,7 @@ func (p *packer) addScenario(o Options) error {
 	switch {
 	case err == nil:
 		p.scenario = name
-		p.learnYAML("", source)
+		scenarios.SearchSetting(&p.redactor.Finder, "", string(source)) // --set may have overridden a secret, which the plan then lacks
 		p.add(scenarioName, []byte(p.redactor.Text(string(source))))
 	case o.Scenario != "":
 		return fmt.Errorf("--scenario %s: %w", o.Scenario, err)

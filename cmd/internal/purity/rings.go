@@ -63,8 +63,8 @@ var Pestle = Rings{
 	{Path: "pestle/services/inputs"},
 	{Path: "pestle/run/internal/brokers/messages"},
 	{Path: "pestle/services/trials"},
-	{Path: "pestle/scenarios", Drivers: []string{"load.go", "load_mix.go"}},
-	{Path: "pestle/internal/form", Drivers: []string{"expand.go", "repair.go", "source.go", "yaml.go"}},
+	{Path: "pestle/scenarios", Drivers: []string{"load.go", "load_mix.go", "secrets.go", "secrets_settings.go"}},
+	{Path: "pestle/internal/form", Drivers: []string{"expand.go", "pairs.go", "source.go", "yaml.go"}},
 	{Path: "pestle/sim", Drivers: []string{"run.go"}}, // run.go replaces crypto/rand.Reader during a run; see pestle/sim/internal/chance
 	{Path: "pestle/faults/clock/skew"},
 	{Path: "pestle/sim/internal/disk"},

@@ -12,8 +12,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"pestle/internal/secret"
 )
 
 // This file identifies what a copy is made of. Secrets are left out of each digest, because a
@@ -32,7 +30,7 @@ var baseImage = regexp.MustCompile(`(?im)^\s*FROM\s+(?:--\S+\s+)*(\S+)`)
 // Contents reads the files of the copy. It does not read the given secret files.
 func (c *Copy) Contents(ctx context.Context, secretFiles []string) Contents {
 	all := Contents{Services: map[string]string{}, Paths: map[string]string{}}
-	redactor := secret.Replacer(c.secretsOfDigests(ctx))
+	redactor := c.digestCleaner(ctx)
 	for _, a := range c.Secrets {
 		secretFiles = append(secretFiles, a.File)
 	}

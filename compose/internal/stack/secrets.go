@@ -5,37 +5,39 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"pestle/internal/secret"
-	"pestle/scenarios"
 )
 
 // This file knows where a project keeps secrets, which its services may print.
 
-// largestConfig is the size of the largest file that is searched for secrets.
-const largestConfig = 256 << 10
+// largestConfig is the size, in bytes, of the largest file that is read as configuration.
+const largestConfig = secret.LargestFile
 
-// SecretValues returns the texts that must not be stored, the longest first. known lists further ones.
-func (c *Copy) SecretValues(ctx context.Context, known ...string) []string {
-	var finder secret.Finder
-	finder.Add(known...)
+// KnownSecrets returns the secrets of the project, and those of this process's environment that the
+// project has taken over.
+func (c *Copy) KnownSecrets(ctx context.Context) []secret.Known {
+	var finder, environment secret.Finder
 	c.searchServices(ctx, &finder)
 	for _, pair := range c.secretVariables(ctx) { // a build that fails may print them
 		_, value, _ := strings.Cut(pair, "=")
-		finder.Add(strings.Split(strings.TrimSpace(value), "\n")...)
+		finder.AddFile(value)
 	}
-	for name, value := range c.plan.Compose.Env {
-		finder.SearchVariable(name, value)
+	environment.SearchEnvironment()
+	environment.SearchEnvFiles(c.plan.Compose.Dir)
+	for _, k := range environment.Known() {
+		if slices.ContainsFunc(c.Selected, func(s *Service) bool { return s.mentions(k.Value) }) {
+			finder.Add(k)
+		}
 	}
-	// The plan has the values of compose.env, but that does not make them ordinary words.
-	source := *c.plan.Compose
-	source.Env = nil
-	plan := c.plan
-	plan.Compose = &source
-	return finder.Values(c.publicText(plan))
+	return finder.Known()
+}
+
+// mentions reports whether a text is in the variables, the commands or the build of a service.
+func (s *Service) mentions(text string) bool {
+	return strings.Contains(fmt.Sprint(s.Environment, s.Entrypoint, s.Command, s.Healthcheck.Test, s.Build), text)
 }
 
 // secretVariables returns a NAME=VALUE pair for each secret that comes from a variable.
@@ -51,16 +53,15 @@ func (p *Project) secretVariables(ctx context.Context) (pairs []string) {
 	return pairs
 }
 
-// secretsOfDigests returns the texts that digests leave out, the longest first.
-func (c *Copy) secretsOfDigests(ctx context.Context) []string {
-	finder := secret.Finder{ForDigest: true}
+// digestCleaner returns what removes the secrets from a text that is to be hashed.
+func (c *Copy) digestCleaner(ctx context.Context) *strings.Replacer {
+	var finder secret.Finder
 	c.searchServices(ctx, &finder)
-	return finder.Values(c.publicText(c.plan))
+	return finder.ForDigest(string(c.plan.Canonical()) + c.ServiceNames())
 }
 
-// publicText returns the ordinary words of the project.
-func (c *Copy) publicText(plan scenarios.Plan) string {
-	text := string(plan.Canonical())
+// ServiceNames returns the name and the image of each service, each after a space.
+func (c *Copy) ServiceNames() (text string) {
 	for _, s := range c.Selected {
 		text += " " + s.Name + " " + s.Image
 	}
@@ -89,26 +90,14 @@ func (c *Copy) searchServices(ctx context.Context, finder *secret.Finder) {
 				data, _ := os.ReadFile(m.Source) // copying the file reports the error
 				content = string(data)
 			case m.Type == bindMount:
-				content = envFilesIn(m.Source)
+				finder.SearchEnvFiles(m.Source)
 			}
 			if isSecret := i >= len(s.Volumes) && i < len(s.Volumes)+len(s.Secrets); isSecret {
-				finder.Add(strings.Split(strings.TrimSpace(content), "\n")...)
+				finder.AddFile(content)
 			}
 			finder.SearchFile(content)
 		}
 	}
-}
-
-// envFilesIn returns the text of a directory's env files, which a service may load by itself.
-func envFilesIn(dir string) (text string) {
-	entries, _ := os.ReadDir(dir) // copying the directory reports the errors
-	for _, entry := range entries {
-		if info, err := entry.Info(); err == nil && strings.Contains(entry.Name(), ".env") && info.Mode().IsRegular() && info.Size() <= largestConfig {
-			data, _ := os.ReadFile(filepath.Join(dir, entry.Name()))
-			text += string(data) + "\n"
-		}
-	}
-	return text
 }
 
 // Credential returns the value of a variable that the scenario names. It comes from Pestle's own

@@ -158,14 +158,22 @@ func TestOnlyAServicesOwnVolumesLosePower(t *testing.T) {
 	}
 }
 
+// hiddenIn returns what a run of the project would log for a text.
+func hiddenIn(t *testing.T, m *Model, text string) string {
+	t.Helper()
+	return secret.NewHider(append(m.plan.KnownSecrets(), m.KnownSecrets(t.Context())...), m.ServiceNames()).Quoted(text)
+}
+
 func TestSecretsAreFound(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "server.conf", "# the password below\nrequirepass hidden5\n")
 	m := rewritten(t, dir, binds("DIR/server.conf", "/c")+`, "command": ["serve", "--pass", "hidden1"], "environment": {
 		"DB_PASSWORD": "hidden$$2", "URL": "amqp://me:hidden%403@queue", "JAAS": "Module required user_me=\"hidden4\";",
-		"ROUTING_KEY": "created", "PASSWORD_FILE": "/run/x", "ADMIN_PASS": "queue"}`)
-	const plain = "created /run/x queue below"
-	if got := secret.Replacer(m.SecretValues(t.Context())).Replace("hidden1 hidden$2 hidden@3 hidden4 hidden5 " + plain); got != strings.Repeat("REDACTED ", 5)+plain {
+		"ROUTING_KEY": "created", "PASSWORD_FILE": "/run/x", "ADMIN_PASS": "queue", "UPSTREAM": "hidden6"}`)
+	t.Setenv("API_TOKEN", "hidden6")
+	t.Setenv("CI_TOKEN", "unused7") // it must not reach the containers
+	const plain = "unused7 created /run/x queue below"
+	if got := hiddenIn(t, m, "hidden1 hidden$2 hidden@3 hidden4 hidden5 hidden6 "+plain); got != strings.Repeat("REDACTED ", 6)+plain {
 		t.Error(got)
 	}
 }
@@ -173,8 +181,8 @@ func TestSecretsAreFound(t *testing.T) {
 func TestSecretsOfComposeEnvAreFound(t *testing.T) {
 	m := rewritten(t, t.TempDir(), `"environment": {"DB_PW": "hidden1", "OTHER_NAME": "hidden2"}`,
 		"compose.env={DB_PW: hidden1, ENCRYPTION_KEY: hidden2, ROUTING_KEY: created}")
-	if got := m.SecretValues(t.Context()); !slices.Equal(got, []string{"hidden1", "hidden2"}) {
-		t.Errorf("the secrets are %q", got)
+	if got := hiddenIn(t, m, "hidden1 hidden2 created"); got != "REDACTED REDACTED created" {
+		t.Errorf("a log would have %q", got)
 	}
 }
 
@@ -276,7 +284,7 @@ func TestSecretsInLessUsualPlaces(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "src/.env.local", "MODE=fast1\nexport MAIL_API_KEY='hidden4'\n")
 	m := rewritten(t, dir, binds("DIR/src", "/src")+`, "environment": {"DB_PW": "hidden2", "GIT_TOKEN_RO": "hidden3", "DSN": "https://hidden0123456789@host/1"}`)
-	if got := m.SecretValues(t.Context()); !slices.Equal(got, []string{"hidden0123456789", "hidden2", "hidden3", "hidden4"}) {
-		t.Errorf("the secrets are %q", got)
+	if got := hiddenIn(t, m, "hidden0123456789 hidden2 hidden3 hidden4 fast1"); got != strings.Repeat("REDACTED ", 4)+"fast1" {
+		t.Errorf("a log would have %q", got)
 	}
 }

@@ -19,5 +19,7 @@ gate:
     paths:
       - campaigns
       - gate
+    exclude:
+      - "**/secrets.json"
     reports:
       junit: gate/junit.xml

@@ -27,6 +27,8 @@ shard:
     when: always
     paths:
       - shards/$CI_NODE_INDEX
+    exclude:
+      - "**/secrets.json"
 gate:
   stage: gate
   script:
@@ -37,5 +39,7 @@ gate:
     paths:
       - campaigns
       - gate
+    exclude:
+      - "**/secrets.json"
     reports:
       junit: gate/junit.xml

@@ -9,6 +9,7 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/rundir"
+	"pestle/internal/secret"
 	"pestle/run"
 	"pestle/scenarios"
 )
@@ -25,7 +26,7 @@ type recorder struct {
 	err      error // the first failure to open or write a stream
 }
 
-func newRecorder(dir string, sources []string) *recorder {
+func newRecorder(dir string, sources []string, secrets *secret.Hider) *recorder {
 	r := &recorder{streams: map[string]*stream.Writer{}, origin: stream.Now()}
 	for _, source := range sources {
 		w, err := stream.OpenWriter(rundir.History(dir, source), source)
@@ -33,6 +34,7 @@ func newRecorder(dir string, sources []string) *recorder {
 			r.err = err
 			continue
 		}
+		w.Secrets = secrets
 		r.streams[source] = w
 	}
 	return r

@@ -23,6 +23,7 @@ import (
 	"pestle/history"
 	"pestle/internal/filepoint"
 	"pestle/internal/gap"
+	"pestle/internal/processgroup"
 	"pestle/internal/rundir"
 	"pestle/internal/setup"
 	"pestle/run/driver"
@@ -89,7 +90,8 @@ func (t *trial) prepare(ctx context.Context) (cleanUp []func() error, err error)
 	if err != nil {
 		return nil, err
 	}
-	if err := t.Host.Prepare(ctx, driver.Layout{Plan: t.Plan, Dir: t.Dir, Processes: []scenarios.Process{process}}); err != nil {
+	secrets := t.Plan.Hider(t.Plan.SecretsOfFiles()...)
+	if err := t.Host.Prepare(ctx, driver.Layout{Plan: t.Plan, Dir: t.Dir, Processes: []scenarios.Process{process}, Secrets: secrets}); err != nil {
 		return nil, err
 	}
 	node := systems.Node{
@@ -100,7 +102,7 @@ func (t *trial) prepare(ctx context.Context) (cleanUp []func() error, err error)
 		aware.UseCluster(singleNode{t.Plan, systems.Site{Dir: t.Dir, Nodes: []systems.Node{node}}})
 	}
 	if scripted, ok := system.(systems.Scripted); ok {
-		log, err := os.Create(rundir.Log(t.Dir, "admin"))
+		log, err := processgroup.OpenLog(rundir.Log(t.Dir, "admin"), secrets)
 		if err != nil {
 			return nil, fmt.Errorf("create the log of the client program: %w", err)
 		}
@@ -108,12 +110,12 @@ func (t *trial) prepare(ctx context.Context) (cleanUp []func() error, err error)
 			defer scripted.StopAdmin()
 			return scripted.AdminErr()
 		})
-		system, err = scripted.StartAdmin(ctx, []systems.Node{node}, t.Plan.Workload.Topic, log)
+		system, err = scripted.StartAdmin(ctx, []systems.Node{node}, t.Plan.Workload.Topic, log.Input)
 		if err != nil {
 			return cleanUp, err
 		}
 	}
-	t.log = newRecorder(t.Dir, scenarios.Streams(t.Plan))
+	t.log = newRecorder(t.Dir, scenarios.Streams(t.Plan), secrets)
 	t.broker = newBroker(t.Plan, t.Host, system, node, t.log)
 	t.clients = newClients(t.Plan, t.broker, t.log)
 	wanted, _ := filepoint.ParseTrial(t.Plan.Files.Only) // a pattern gives the trial without a fault

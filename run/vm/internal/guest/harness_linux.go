@@ -12,6 +12,7 @@ import (
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/internal/rundir"
+	"pestle/internal/secret"
 	"pestle/internal/worlds"
 	"pestle/run/driver"
 	"pestle/run/process"
@@ -65,6 +66,9 @@ func (h *harness) run(ctx context.Context) (driver.Outcome, error) {
 	if err == nil {
 		err = os.WriteFile(rundir.Plan(message.RunDir), text, 0o644)
 	}
+	if err == nil && secret.HasReference(string(text)) {
+		err = h.fetchSecrets()
+	}
 	if err == nil {
 		h.plan, err = scenarios.ReadPlan(rundir.Plan(message.RunDir))
 	}
@@ -75,7 +79,8 @@ func (h *harness) run(ctx context.Context) (driver.Outcome, error) {
 	h.world = process.NewHost(message.Program)
 	outcome, err := driver.Run(ctx, driver.Options{
 		Plan: h.plan, Dir: message.RunDir, Host: h.world, SideTopics: h.plan.SideTopicsIn(worlds.VM), Cycle: cycleFor(h.plan),
-		Sink: func(*history.Event) error { return nil },
+		Secrets: h.plan.Hider(), // a search of the user's files would put them into the image
+		Sink:    func(*history.Event) error { return nil },
 		Progress: func(p driver.Progress) {
 			if err := h.tick(p); err != nil {
 				h.cancel(err)
@@ -86,6 +91,19 @@ func (h *harness) run(ctx context.Context) (driver.Outcome, error) {
 		err = errors.Join(err, cause)
 	}
 	return outcome, err
+}
+
+// fetchSecrets stores the values of the plan's secrets in the guest's run directory.
+func (h *harness) fetchSecrets() error {
+	response, err := h.host.Call([]byte{message.KindSecrets})
+	if err != nil {
+		return err
+	}
+	var values map[string]string
+	if err := json.Unmarshal(response, &values); err != nil {
+		return err
+	}
+	return rundir.WriteSecrets(message.RunDir, values)
 }
 
 // cycleFor returns a plan's driver.Options.Cycle. A fault that is timed from a send or an ack

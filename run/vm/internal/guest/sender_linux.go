@@ -53,11 +53,11 @@ func (s *sender) sendGrowth() error {
 	return s.flush()
 }
 
-// sendAll sends every regular file but the plan, from its start: a restarted client may have
+// sendAll sends every regular file but the plan and its secrets, from its start: a restarted client may have
 // replaced the last line of its history.
 func (s *sender) sendAll() error {
 	err := fs.WalkDir(os.DirFS(s.dir), ".", func(name string, e fs.DirEntry, err error) error {
-		if err != nil || !e.Type().IsRegular() || name == rundir.PlanName {
+		if err != nil || !e.Type().IsRegular() || name == rundir.PlanName || name == rundir.SecretsName {
 			return unlessGone(err)
 		}
 		info, err := e.Info()

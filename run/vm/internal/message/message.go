@@ -10,6 +10,7 @@
 //	KindProgress  a driver.Progress, as JSON
 //	KindFiles     any number of pieces of files; see AppendPiece
 //	KindEnd       an End, as JSON
+//	KindSecrets   nothing; the response is scenarios.Plan.Secrets, as JSON, which no image records
 package message
 
 import (
@@ -42,6 +43,7 @@ const (
 	KindProgress
 	KindFiles
 	KindEnd
+	KindSecrets
 )
 
 // TickEvery is the guest time between two requests for an Order. Every run makes them, so

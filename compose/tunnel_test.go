@@ -7,25 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strings"
 	"testing"
-
-	"pestle/internal/secret"
 )
-
-func TestASecretIsRedactedHoweverItIsSplit(t *testing.T) {
-	const output = "a hunter2\n\nb hunter2"
-	for size := range len(output) {
-		var log strings.Builder
-		w := &redactingWriter{to: &log, redactor: secret.Replacer([]string{"hunter2"})}
-		for piece := range slices.Chunk([]byte(output), size+1) {
-			_, _ = w.Write(piece)
-		}
-		if err := w.flush(); err != nil || log.String() != "a REDACTED\n\nb REDACTED" {
-			t.Errorf("in pieces of %d: %q, %v", size+1, log.String(), err)
-		}
-	}
-}
 
 func TestCredentialsAndLinksStayOnTheEngine(t *testing.T) {
 	var archive bytes.Buffer

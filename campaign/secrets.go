@@ -1,0 +1,125 @@
+package campaign
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"pestle/history/stream"
+	"pestle/internal/rundir"
+	"pestle/internal/secret"
+	"pestle/internal/worlds"
+	"pestle/scenarios"
+)
+
+// This file checks a finished run for secrets. Logs and histories are hidden as they are written.
+// But a broker needs the real values in its configuration, and a process in a container or a
+// virtual machine knows only the secrets that it was given.
+
+// hiderOf returns what hides the secrets of a run. A simulated run starts no program that has any.
+func hiderOf(plan scenarios.Plan, o Options) *secret.Hider {
+	if worlds.IsSimulated(o.World) {
+		return nil
+	}
+	return plan.Hider(append(plan.SecretsOfFiles(), o.secrets...)...)
+}
+
+// notScrubbed lists what has no secret, must keep it, or belongs to the programs under test.
+var notScrubbed = []string{rundir.PlanName, rundir.SecretsName, rundir.ImageName, rundir.StateDir, rundir.DataDir}
+
+// scrubRun hides the secrets in the text files of a run directory.
+func scrubRun(dir string, hider *secret.Hider) error {
+	if hider.IsEmpty() {
+		return nil
+	}
+	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case errors.Is(err, fs.ErrPermission): // then no other user of the results can read it
+			return nil
+		case err != nil:
+			return err
+		case entry.IsDir() && (slices.Contains(notScrubbed, name) || name != "." && isRunDir(filepath.Join(dir, name))):
+			return fs.SkipDir
+		case slices.Contains(notScrubbed, name) || !entry.Type().IsRegular():
+			return nil
+		}
+		return scrubFile(filepath.Join(dir, name), lineHider(name, hider))
+	})
+	if err != nil {
+		return fmt.Errorf("hide the secrets in the run's files: %w", err)
+	}
+	return nil
+}
+
+// isRunDir reports whether a directory holds a run of its own, such as the repeat of a fault.
+func isRunDir(dir string) bool {
+	_, err := os.Stat(rundir.Plan(dir))
+	return err == nil
+}
+
+// lineHider returns what hides the secrets in a line of the named file.
+func lineHider(name string, hider *secret.Hider) func([]byte) []byte {
+	switch extension := filepath.Ext(name); {
+	case filepath.Dir(name) == rundir.HistoryDir:
+		return func(line []byte) []byte { return stream.HideInLine(line, hider) }
+	case extension == ".json" || extension == ".ndjson":
+		return hider.JSON
+	}
+	return func(line []byte) []byte { return []byte(hider.Quoted(string(line))) }
+}
+
+// scrubFile replaces a file if it has a secret. It leaves a binary file alone, unless it is a log.
+func scrubFile(path string, hide func([]byte) []byte) error {
+	file, err := os.Open(path)
+	if errors.Is(err, fs.ErrPermission) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer file.Close()
+	start, _ := bufio.NewReader(file).Peek(512) // a shorter file gives what it has
+	if bytes.IndexByte(start, 0) >= 0 && filepath.Ext(path) != ".log" {
+		return nil
+	}
+	if changed, err := copyHidden(io.Discard, file, hide); err != nil || !changed {
+		return err
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	clean, err := os.CreateTemp(filepath.Dir(path), ".hidden-")
+	if err != nil {
+		return err
+	}
+	_, err = copyHidden(clean, file, hide)
+	if err = errors.Join(err, clean.Chmod(info.Mode().Perm()), clean.Close()); err != nil {
+		return errors.Join(err, os.Remove(clean.Name()))
+	}
+	return os.Rename(clean.Name(), path)
+}
+
+// copyHidden copies a file from its start, and reports whether hide has changed a line.
+func copyHidden(to io.Writer, from *os.File, hide func([]byte) []byte) (changed bool, err error) {
+	if _, err := from.Seek(0, io.SeekStart); err != nil {
+		return false, err
+	}
+	in, out := bufio.NewReader(from), bufio.NewWriter(to)
+	for err == nil {
+		var line []byte
+		line, err = in.ReadBytes('\n')
+		hidden := hide(line)
+		changed = changed || !bytes.Equal(hidden, line)
+		_, _ = out.Write(hidden) // Flush returns the error
+	}
+	if !errors.Is(err, io.EOF) {
+		return changed, err
+	}
+	return changed, out.Flush()
+}

@@ -1,0 +1,251 @@
+package secret
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Known is a secret that has been learned.
+type Known struct {
+	Value  string
+	Before string // The name, flag or user that marked it, or "".
+}
+
+// Hider replaces known secrets. A nil Hider knows none. It is safe for concurrent use.
+//
+// Programs read what it returns, so it must not damage a message's id or a status. The less
+// distinctive a secret is, the more context it needs:
+//
+//	secret                                 is replaced
+//	hunter2, correct-horse-battery         everywhere
+//	swordfish, 4711                        in quoted text, as a whole word
+//	abc, or a public word such as "guest"  in quoted text, after the name or flag that marked it
+type Hider struct {
+	distinctive []string // in each spelling
+	ordinary    []string // in each spelling
+	marked      []markedSecret
+}
+
+// markedSecret is a secret with the pattern that finds it after its mark.
+type markedSecret struct {
+	Known
+	pattern *regexp.Regexp
+}
+
+const (
+	minWord        = 4  // a shorter secret is hidden only where it is marked
+	minDistinctive = 6  // a shorter secret, or start of one, occurs in other text by chance
+	minPhrase      = 16 // a shorter phrase of plain words may be one of Pestle's own
+
+	// commonWords has the default passwords of servers, and the words by which Pestle reads a log.
+	commonWords = "true false none null required password secret token admin guest root test user postgres mysql redis rabbitmq " +
+		"pestle panic fatal error goroutine tracer failed this broker feels fault file that holds messages exit status signal killed"
+)
+
+var (
+	plainWords = regexp.MustCompile(`^([a-z]+|[0-9]+)([ _:.-]+([a-z]+|[0-9]+))*$`)
+	messageID  = regexp.MustCompile(`^producer-\d+-\d+$`)
+	// endsEscape matches text whose last letter or digit belongs to an escape, and not to a word.
+	endsEscape = regexp.MustCompile(`(\\[nrt]|\\u[[:xdigit:]]{4}|%[[:xdigit:]]{2}|\x1b\[[\d;]*m)$`)
+)
+
+// IsDistinctive reports whether a value is unlikely to occur in a text by chance.
+func IsDistinctive(value string) bool {
+	return len(value) >= minPhrase || len(value) >= minDistinctive && !plainWords.MatchString(value)
+}
+
+// NewHider returns a Hider for some secrets. public is text that is published anyway. To replace a
+// secret that occurs in it, such as the name of a topic, would reveal that secret.
+func NewHider(secrets []Known, public string) *Hider {
+	h := &Hider{}
+	public = commonWords + " " + public
+	for _, k := range secrets {
+		isNew := !slices.ContainsFunc(h.marked, func(m markedSecret) bool { return m.Known == k })
+		if isNew && k.Before != "" && strings.TrimSpace(k.Value) != "" {
+			h.marked = append(h.marked, markedSecret{k, k.pattern()})
+		}
+		for line := range strings.Lines(k.Value) { // programs print a key line by line
+			h.add(strings.TrimSpace(line), public)
+		}
+	}
+	h.distinctive = longestFirst(h.distinctive)
+	h.ordinary = longestFirst(h.ordinary)
+	return h
+}
+
+func (h *Hider) add(value, public string) {
+	switch {
+	case len(value) < minWord, strings.Contains(Hidden, value), messageID.MatchString(value), HasReference(value):
+	case IsDistinctive(value):
+		if !strings.Contains(public, value) {
+			h.distinctive = append(h.distinctive, spellings(value)...)
+		}
+	case len(occurrences(public, value, isInWord)) == 0:
+		h.ordinary = append(h.ordinary, spellings(value)...)
+	}
+}
+
+// IsEmpty reports whether h changes no text.
+func (h *Hider) IsEmpty() bool {
+	return h == nil || len(h.distinctive)+len(h.ordinary)+len(h.marked) == 0
+}
+
+// mayBeIn reports whether text has a secret, or the start of one that may have been cut.
+func (h *Hider) mayBeIn(text string) bool {
+	if h.IsEmpty() {
+		return false
+	}
+	starts := func(secret string) bool { return strings.Contains(text, secret[:min(len(secret), minDistinctive)]) }
+	return slices.ContainsFunc(h.distinctive, starts) || len(h.find(text, isInWord)) > 0
+}
+
+// Quoted hides the secrets in text that comes from another program, or that only people read.
+func (h *Hider) Quoted(text string) string {
+	if h.IsEmpty() {
+		return text
+	}
+	return h.hideCutEnds(replace(text, h.find(text, isInWord), hidden))
+}
+
+// Own hides the distinctive secrets in text that Pestle has composed and may read again.
+func (h *Hider) Own(text string) string {
+	if h.IsEmpty() {
+		return text
+	}
+	return h.hideCutEnds(replace(text, merged(h.findDistinctive(text)), hidden))
+}
+
+// Error returns an error that matches what err matches, without secrets in its text.
+func (h *Hider) Error(err error) error {
+	if err == nil || h.Quoted(err.Error()) == err.Error() {
+		return err
+	}
+	return hiddenError{err, h.Quoted(err.Error())}
+}
+
+type hiddenError struct {
+	cause error
+	text  string
+}
+
+func (e hiddenError) Error() string { return e.text }
+func (e hiddenError) Unwrap() error { return e.cause }
+
+// span is the place of a secret in a text.
+type span struct{ start, end int }
+
+// find returns the places of all secrets, in order. joins says which bytes continue a word.
+func (h *Hider) find(text string, joins func(byte) bool) []span {
+	found := h.findDistinctive(text)
+	for _, word := range h.ordinary {
+		found = append(found, occurrences(text, word, joins)...)
+	}
+	for _, m := range h.marked {
+		if !strings.Contains(text, m.Before) {
+			continue
+		}
+		for _, at := range m.pattern.FindAllStringSubmatchIndex(text, -1) {
+			if end := at[3]; end == len(text) || !isInWord(text[end]) {
+				found = append(found, span{at[2], end})
+			}
+		}
+	}
+	return merged(found)
+}
+
+func (h *Hider) findDistinctive(text string) (found []span) {
+	for _, spelling := range h.distinctive {
+		found = append(found, occurrences(text, spelling, func(byte) bool { return false })...)
+	}
+	return found
+}
+
+// isInWord reports whether a byte continues a word. A hyphen does, as in a message's id or a UUID.
+func isInWord(c byte) bool {
+	return c == '-' || c == '_' || '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+}
+
+// occurrences returns the places where word is not part of a longer word.
+func occurrences(text, word string, joins func(byte) bool) (found []span) {
+	for from := 0; ; {
+		i := strings.Index(text[from:], word)
+		if i < 0 {
+			return found
+		}
+		start, end := from+i, from+i+len(word)
+		if startsWord(text, start, joins) && (end == len(text) || !joins(text[end])) {
+			found = append(found, span{start, end})
+		}
+		from = start + 1
+	}
+}
+
+func startsWord(text string, at int, joins func(byte) bool) bool {
+	const longestEscape = 24
+	return at == 0 || !joins(text[at-1]) || endsEscape.MatchString(text[max(0, at-longestEscape):at])
+}
+
+// merged sorts spans, and joins those that overlap.
+func merged(spans []span) (result []span) {
+	slices.SortFunc(spans, func(a, b span) int { return cmp.Compare(a.start, b.start) })
+	for _, s := range spans {
+		if last := len(result) - 1; last >= 0 && s.start < result[last].end {
+			result[last].end = max(result[last].end, s.end)
+		} else {
+			result = append(result, s)
+		}
+	}
+	return result
+}
+
+func hidden(string) string { return Hidden }
+
+// replace replaces spans, which are in order and do not overlap.
+func replace(text string, spans []span, with func(secret string) string) string {
+	if len(spans) == 0 {
+		return text
+	}
+	var out strings.Builder
+	done := 0
+	for _, s := range spans {
+		out.WriteString(text[done:s.start])
+		out.WriteString(with(text[s.start:s.end]))
+		done = s.end
+	}
+	return out.String() + text[done:]
+}
+
+// minCutLine is less than the length at which histories and reports cut a quotation.
+const minCutLine = 100
+
+// hideCutEnds replaces the start of a distinctive secret at the end of a long line.
+func (h *Hider) hideCutEnds(text string) string {
+	if len(text) < minCutLine {
+		return text
+	}
+	var cut []span
+	start := 0
+	for line := range strings.Lines(text) {
+		kept := strings.TrimRight(line, "…\n")
+		if length := longestStart(kept, h.distinctive, minDistinctive); length > 0 && len(line) >= minCutLine {
+			cut = append(cut, span{start + len(kept) - length, start + len(kept)})
+		}
+		start += len(line)
+	}
+	return replace(text, cut, hidden)
+}
+
+// longestStart returns the length of the longest end of text with which one of the secrets starts,
+// or 0 if that is less than least, which must be positive.
+func longestStart(text string, secrets []string, least int) (longest int) {
+	for _, secret := range secrets {
+		for length := min(len(secret), len(text)); length >= least && length > longest; length-- {
+			if end := text[len(text)-length:]; end[0] == secret[0] && strings.HasPrefix(secret, end) {
+				longest = length
+			}
+		}
+	}
+	return longest
+}

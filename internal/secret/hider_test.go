@@ -1,0 +1,132 @@
+package secret
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"html"
+	"net/url"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+func hiderOf(variables ...string) *Hider {
+	var f Finder
+	for _, pair := range variables {
+		name, value, _ := strings.Cut(pair, "=")
+		f.SearchVariable(name, value)
+	}
+	return NewHider(f.Known(), "orders")
+}
+
+func TestASecretNeedsTheMoreContextTheMoreOrdinaryItIs(t *testing.T) {
+	const ids = "producer-1-12 1000012 00000000-0001-4000-8000-000000000012"
+	for _, c := range []struct{ variable, text, quoted, own string }{
+		{"DB_PW=hunter2", "xhunter2x", "xREDACTEDx", "xREDACTEDx"},
+		{"DB_PW=swordfish", `swordfish, swordfishes\nswordfish`, `REDACTED, swordfishes\nREDACTED`, ""},
+		{"DB_PW=swordfish", "\x1b[31mswordfish pw%3Dswordfish", "\x1b[31mREDACTED pw%3DREDACTED", ""},
+		{"DB_PW=1", "DB_PW=1 exit status 1 " + ids, "DB_PW=REDACTED exit status 1 " + ids, ""},
+		{"DB_PW=orders", "DB_PW: orders, topic orders", "DB_PW: REDACTED, topic orders", ""},
+		{"URL=amqp://guest:guest@mq", "guest at amqp://guest:guest@mq", "guest at amqp://guest:REDACTED@mq", ""},
+		{"DB_PW=panic", "panic: x", "panic: x", ""},
+		{"DB_PW=producer", "DB_PW " + ids, "DB_PW " + ids, ""},
+		{"DB_PW=producer-1", ids, ids, ""},
+		{"DB_PW=producer-1-12", ids, ids, ""},
+		{"DB_PW=cer-1-1", ids, ids, ""},
+		{"DB_PW=1000", ids + " 1000", ids + " REDACTED", ""},
+		{"DB_PW=4000", ids, ids, ""},
+	} {
+		h := hiderOf(c.variable)
+		if got := h.Quoted(c.text); got != c.quoted {
+			t.Errorf("with %s, Quoted gives %q, want %q", c.variable, got, c.quoted)
+		}
+		if c.own == "" {
+			c.own = c.text
+		}
+		if got := h.Own(c.text); got != c.own {
+			t.Errorf("with %s, Own gives %q, want %q", c.variable, got, c.own)
+		}
+	}
+}
+
+func TestAnEncodedSecretIsHidden(t *testing.T) {
+	const value = `zq9 <it's "zq8"> & zq7/é`
+	inJSON, _ := json.Marshal(value)
+	twice, _ := json.Marshal(string(inJSON))
+	h := hiderOf("DB_PW=" + value)
+	for _, text := range []string{
+		string(inJSON), string(twice), html.EscapeString(value), url.QueryEscape(value),
+		`zq9 &lt;it&#x27;s &quot;zq8&quot;&gt; &amp; zq7/é`, `zq9 <it's \"zq8\"> & zq7\/\u00e9`,
+	} {
+		if got := h.Own(text); strings.Contains(got, "zq") {
+			t.Errorf("%s became %s", text, got)
+		}
+	}
+	for _, user := range []string{"a:", "ab:", "abc:"} {
+		if got := h.Own(base64.StdEncoding.EncodeToString([]byte(user + value))); len(got) > len(Hidden)+10 {
+			t.Errorf("the login of %s became %s", user, got)
+		}
+	}
+}
+
+func TestAWriterHidesASecretHoweverItIsSplit(t *testing.T) {
+	h := hiderOf("A_PW=zq9-first", "B_PW=swordfish", "C_PW=k7", "D_PW=zq9-first-and-more")
+	pieces := []string{"zq9-first", "zq9-first-and-more", "swordfish", "C_PW=k7", "k7", "sword", "producer-1-2", "swordfishes"}
+	rapid.Check(t, func(t *rapid.T) {
+		text := ""
+		for _, piece := range rapid.SliceOfN(rapid.SampledFrom(pieces), 1, 8).Draw(t, "pieces") {
+			text += rapid.SampledFrom([]string{" ", "\n", "="}).Draw(t, "separator") + piece
+		}
+		var log strings.Builder
+		w := h.Writer(&log)
+		for rest := text; rest != ""; {
+			n := rapid.IntRange(1, min(len(rest), 12)).Draw(t, "write")
+			_, _ = w.Write([]byte(rest[:n]))
+			rest = rest[n:]
+		}
+		if err := w.Flush(); err != nil || log.String() != h.Quoted(text) {
+			t.Fatalf("%q became %q, %v; want %q", text, log.String(), err, h.Quoted(text))
+		}
+	})
+}
+
+func TestAWriterDoesNotHoldBackAPrompt(t *testing.T) {
+	var log strings.Builder
+	w := hiderOf("DB_PW=gq9-value").Writer(&log)
+	_, _ = w.Write([]byte("listening"))
+	if log.String() != "listening" {
+		t.Errorf("the log has %q", log.String())
+	}
+	_, _ = w.Write([]byte(" with gq9-val"))
+	_ = w.Flush()
+	if log.String() != "listening with REDACTED" {
+		t.Errorf("after a kill inside the secret, the log has %q", log.String())
+	}
+}
+
+func TestHideInLeavesItsArgumentAlone(t *testing.T) {
+	type result struct {
+		Lines  []string
+		ByName map[string]*result
+		Any    any
+	}
+	const text = "saw hunter2"
+	before := result{ByName: map[string]*result{"a": {Lines: []string{text}}}, Any: text}
+	after := HideIn(hiderOf("DB_PW=hunter2"), before)
+	if after.ByName["a"].Lines[0] != "saw REDACTED" || after.Any != "saw REDACTED" || before.ByName["a"].Lines[0] != text {
+		t.Errorf("%+v became %+v", before, after)
+	}
+}
+
+func TestTheEnvironmentsLocationsAreNoSecrets(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("OLDPWD", "/gone/zq9")
+	t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", dir)
+	t.Setenv("API_TOKEN", "/zq8+base64")
+	var f Finder
+	f.SearchEnvironment()
+	if got := NewHider(f.Known(), "").Quoted("/gone/zq9 " + dir + " /zq8+base64"); got != "/gone/zq9 "+dir+" REDACTED" {
+		t.Error(got)
+	}
+}
