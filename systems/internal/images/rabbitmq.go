@@ -155,6 +155,8 @@ func rabbitRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, err
 		Data: "/var/lib/rabbitmq", Command: append([]string{"rabbitmq-server"}, t.Flags...),
 		Files: map[string]string{dir + "/zz-pestle.conf": config, configDir + "/plugins": "[" + plugins + "].\n"},
 		Env:   rabbitmq.New(t).Environment(systems.Node{Name: n.Name}),
+
+		secretVariable: rabbitmq.CookieVariable,
 	}
 	r.Env["RABBITMQ_CONFIG_FILES"], r.Env["RABBITMQ_ENABLED_PLUGINS_FILE"] = dir, configDir+"/plugins"
 	r.Env["RABBITMQ_MNESIA_BASE"] = r.Data + "/mnesia"

@@ -1,6 +1,7 @@
 package images
 
 import (
+	"crypto/rand"
 	"fmt"
 
 	"pestle/systems"
@@ -14,6 +15,8 @@ type Recipe struct {
 	Env                 map[string]string
 	Files               map[string]string // the content of each file, by its path
 	Data                string            // the directory that needs a volume, to which every user must be able to write
+
+	secretVariable string // gets a random value, which the brokers of one run share
 }
 
 const (
@@ -38,10 +41,14 @@ func Recipes(t target.Target) (list []Recipe, err error) {
 	for i, n := range t.Running {
 		at.Nodes = append(at.Nodes, systems.Node{Name: n.Service, Number: i + 1, Endpoints: systems.Endpoints{TCP: n.Address, HTTP: n.HTTP, Peer: n.Service + ":" + peerPort}})
 	}
+	shared := rand.Text()
 	for _, n := range at.Nodes {
 		r, err := recipe(t, n, at)
 		if err != nil {
 			return nil, fmt.Errorf("with target.image %s, %w; for other setups, write a Compose file and run pestle init --compose", t.Image, err)
+		}
+		if r.secretVariable != "" {
+			r.Env[r.secretVariable] = shared
 		}
 		list = append(list, r)
 	}

@@ -91,3 +91,16 @@ func TestBitnamisKafkaGetsTheQuorumThatItsScriptFormats(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRabbitMQNodesOfARunShareANewCookie(t *testing.T) {
+	const variable = "RABBITMQ_ERLANG_COOKIE"
+	of := target.Target{Kind: "rabbitmq", Image: "rabbitmq:4", Nodes: 3}.Complete()
+	recipes, err := Recipes(of)
+	if err != nil || len(recipes) != 3 {
+		t.Fatalf("got %d recipes, %v", len(recipes), err)
+	}
+	cookie := recipes[0].Env[variable]
+	if len(cookie) < 20 || recipes[2].Env[variable] != cookie || firstRecipe(t, of).Env[variable] == cookie {
+		t.Errorf("the first run has %q and %q", cookie, recipes[2].Env[variable])
+	}
+}

@@ -26,8 +26,6 @@ import (
 // before 3.13 cannot change a queue's replicas. Erlang's erl_call takes milliseconds.
 
 const (
-	cookie = "PESTLE"
-
 	queryTimeout  = 8 * time.Second  // limit of a call that only reads
 	changeTimeout = 45 * time.Second // limit of a call that changes the cluster
 )
@@ -108,7 +106,8 @@ func (s *System) callNode(ctx context.Context, n systems.Node, expression string
 	if len(programs) == 0 {
 		return nil, fmt.Errorf("%w: its Erlang has no erl_call, which needs Erlang 23 or later", systems.ErrUnsupported)
 	}
-	cmd := exec.CommandContext(ctx, programs[0], "-address", net.JoinHostPort(hostOf(n), distribution(n)), "-c", cookie, "-h", name, "-e")
+	// erl_call reads the cookie from the file in its home directory.
+	cmd := exec.CommandContext(ctx, programs[0], "-address", net.JoinHostPort(hostOf(n), distribution(n)), "-h", name, "-e")
 	cmd.Env, cmd.Stdin = environment(root, n, s.cluster.Site()), strings.NewReader(program+"\n")
 	output, err := cmd.CombinedOutput()
 	if err != nil {

@@ -8,6 +8,7 @@ package rabbitmq
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -183,7 +184,8 @@ func environment(root string, n systems.Node, at systems.Site) []string {
 	}
 }
 
-// homeOf returns the home directory that all nodes share. It holds their Erlang cookie.
+// homeOf returns the home directory that all nodes share. It holds their Erlang cookie,
+// which is random, because whoever knows it can run any code on the nodes.
 func homeOf(at systems.Site) string { return filepath.Join(at.Dir, "rabbitmq") }
 
 func configOf(n systems.Node, at systems.Site) string {
@@ -225,7 +227,7 @@ func prepare(at systems.Site, plugins string, listeners func(systems.Node) strin
 	home := homeOf(at)
 	errs := []error{
 		os.MkdirAll(home, 0o755),
-		os.WriteFile(filepath.Join(home, ".erlang.cookie"), []byte(cookie), 0o400),
+		os.WriteFile(filepath.Join(home, ".erlang.cookie"), []byte(rand.Text()), 0o400),
 		os.WriteFile(filepath.Join(home, "plugins"), fmt.Appendf(nil, "[%s].\n", plugins), 0o644),
 	}
 	for _, n := range at.Nodes {
