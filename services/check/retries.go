@@ -50,6 +50,6 @@ func (p *applicationProgress) describeRetries(a *application, at int64) stall {
 	first, last := p.attempts[0], p.attempts[len(p.attempts)-1]
 	v := finding.Violation{T: at, Code: CauseNeverGivenUp, Trial: t.name}
 	v.Headline = "the application never gives up " + cmp.Or(t.what, "a malformed input")
-	v.Detail = fmt.Sprintf("it read the input %d times in %s, the last time at %s", len(p.attempts), phrase.Duration(last-first), p.run.At(last))
+	v.Detail = fmt.Sprintf("it read the input %d times in %s, the last time at %s", len(p.attempts), phrase.RoughDuration(last-first), p.run.At(last))
 	return stall{Violation: v, workedAt: at}
 }

@@ -9,7 +9,21 @@ import (
 
 // breaks lists what the latest release's manual shows and no longer works. key names a difference, or
 // several if it ends with *. step is a part of its upgrade step in the changelog. A release empties the list.
-var breaks = []struct{ key, step string }{}
+var breaks = []struct{ key, step string }{
+	{"scenario-key .control*", "write `baseline` for `control`"},
+	{"scenario-key .target.address*", "For `target.address` and `target.http`, write `target.running"},
+	{"scenario-key .target.http*", "For `target.address` and `target.http`, write `target.running"},
+	{"field plan.json .target.address", "For `target.address` and `target.http`, write `target.running"},
+	{"field plan.json .target.http", "For `target.address` and `target.http`, write `target.running"},
+	{"flag pestle pack --control *", "`pestle pack --baseline` for `--control`"},
+	{"flag pestle cluster can-stop --member-http *", "`pestle cluster can-stop --member-http`"},
+	{"field verdict.json .properties.exposure", "no longer have `exposure`"},
+	{"json verdict.json .properties[].exposure*", "no longer have `exposure`"},
+	{"json pestle run .properties[].exposure*", "no longer have `exposure`"},
+	{"json pestle check .properties[].exposure*", "no longer have `exposure`"},
+	{"json pestle replay .properties[].exposure*", "no longer have `exposure`"},
+	{"json sdk.jsonl .antithesis_assert.details.exposure*", "no longer have `exposure`"},
+}
 
 func TestStaticEveryBreakHasAnUpgradeStep(t *testing.T) {
 	changelog := string(must(os.ReadFile(filepath.Join(source, "CHANGELOG.md")))(t))

@@ -22,6 +22,10 @@ var corrections = map[string][]string{
 		// The property also covers queues.
 		"stored verdict position-consistency from not-applicable to pass in *",
 	},
+	"0.3.0": {
+		// Today's checker cannot judge these side topics, so a new check is inconclusive.
+		"stored pestle check sim-side-topics --json",
+	},
 }
 
 // TestStoredData opens what each recorded release has stored.
