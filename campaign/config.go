@@ -72,6 +72,7 @@ func moreStorage(plan scenarios.Plan) int64 {
 // the given world.
 func Config(plan scenarios.Plan, world string) checker.Config {
 	load := plan.Workload
+	demands := plan.Demands()
 	c := checker.Config{
 		AtMostOnce:  load.AtMostOnce,
 		Idempotent:  load.Idempotent,
@@ -94,7 +95,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 	onBrokers := slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool { return !f.OnBroker() })
 	c.BrokerFaultKinds = faultKinds(onBrokers)
 	c.PlansCrash = slices.ContainsFunc(onBrokers, func(f faults.Fault) bool { return checker.IsCrash(string(f.Kind)) })
-	c.ProvePromises = plan.Standard != nil
+	c.ProvePromises = demands.ChoosesFaults
 	if system, err := catalog.Open(plan.Target); err == nil { // always succeeds for a parsed plan
 		promises := system.Promises()
 		c.Order, c.Duplication = promises.Order, promises.Duplication
@@ -123,7 +124,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 	if plan.Simulation.ReadTime > 0 {
 		c.Unpromised[checker.Punctual] = "with slow-reads, a message may wait behind any number of other reads from the disk"
 	}
-	if load.Application.OwnInputs() {
+	if demands.OwnInputs {
 		for _, slug := range aboutMessages() {
 			c.Unpromised[slug] = "the inputs go through application.send, so Pestle does not see the broker's messages"
 		}
@@ -137,7 +138,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 			c.MinSize = p.MinSize
 		}
 	}
-	if load.Application != nil && load.Application.Builtin == "" { // its inputs have no range of sizes
+	if demands.IsUsers { // its inputs have no range of sizes
 		c.MinSize, c.MaxSize = 0, 0
 	}
 	index := map[string]int{}

@@ -118,7 +118,7 @@ func serviceLogs(dir string, plan scenarios.Plan) (logs []reports.ServiceLog) {
 	}
 	for _, name := range evidence.ProjectLogs(dir) {
 		if text, whole, err := evidence.Excerpt(dir, name, nil, 0, longest); err == nil {
-			service := cmp.Or(services[name], strings.TrimPrefix(name, scenarios.ServiceProcess("")))
+			service := cmp.Or(services[name], strings.TrimPrefix(name, faults.ServiceProcess("")))
 			logs = append(logs, reports.ServiceLog{Service: service, File: rundir.Log("", name), Text: string(text), Whole: whole})
 		}
 	}
@@ -130,7 +130,7 @@ func serviceLogs(dir string, plan scenarios.Plan) (logs []reports.ServiceLog) {
 func unusedBroker(plan scenarios.Plan, a *reports.Application) []string {
 	spec := plan.Workload.Application
 	ownBroker := scenarios.Own(plan.Target) && len(plan.Target.Running) == 0
-	if a == nil || len(a.Steps) == 0 || !ownBroker || !spec.OwnInputs() || plan.OutputTopic() != "" {
+	if a == nil || len(a.Steps) == 0 || !ownBroker || !spec.OwnInputs() || plan.Service().OutputTopic() != "" {
 		return nil
 	}
 	if slices.ContainsFunc(a.Steps, func(s reports.ApplicationStep) bool { return strings.Contains(s.Name, "the broker") }) {

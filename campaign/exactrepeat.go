@@ -19,6 +19,7 @@ import (
 	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file finds out whether coarse jumps of the clock have caused a failure. They make short
@@ -184,7 +185,7 @@ func (c clockEvidence) onDeadline(verdict checker.Verdict) (trial string, all bo
 
 // repeatExactly repeats a failure that late timers may have caused, or else returns nil.
 func repeatExactly(ctx context.Context, plan scenarios.Plan, o Options, verdict checker.Verdict) (repeat *reports.ExactRepeat, jumpCaused bool) {
-	if !plan.SkipsTime() || o.repeating || ctx.Err() != nil {
+	if !plan.Demands().SkipsTime || o.repeating || ctx.Err() != nil {
 		return nil, false
 	}
 	evidence := readClockEvidence(o.Dir)
@@ -195,7 +196,7 @@ func repeatExactly(ctx context.Context, plan scenarios.Plan, o Options, verdict 
 	if o.Line != nil {
 		o.Line(announcement(verdict))
 	}
-	return compareJumps(plan.WithOnlyTrial(trial), func(dir string, alone scenarios.Plan) (Result, error) {
+	return compareJumps(plan.WithService(plan.Service().WithOnlyTrial(trial)), func(dir string, alone scenarios.Plan) (Result, error) {
 		if ctx.Err() != nil {
 			return Result{}, ctx.Err()
 		}
@@ -255,7 +256,7 @@ func compareJumps(plan scenarios.Plan, run func(dir string, plan scenarios.Plan)
 // exactlyAndBriefly returns the plan of an exact repeat.
 func exactlyAndBriefly(plan scenarios.Plan) scenarios.Plan {
 	standard := *plan.Standard
-	standard.Time = scenarios.TimeExact
+	standard.Time = services.TimeExact
 	standard.Long.Brief = true
 	plan.Standard = &standard
 	return plan
@@ -322,7 +323,7 @@ func runAgainExactly(ctx context.Context, plan scenarios.Plan, o Options, began 
 		return Result{}, err
 	}
 	o.detour = time.Since(began)
-	return Run(ctx, plan.WithTime(scenarios.TimeExact), o)
+	return Run(ctx, plan.WithService(plan.Service().WithTime(services.TimeExact)), o)
 }
 
 // detourWarnings returns the warning of a run that has replaced one with coarse jumps, if it has.

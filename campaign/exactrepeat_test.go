@@ -17,6 +17,7 @@ import (
 	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/scenarios"
+	"pestle/services"
 )
 
 func TestOnlyAFailureThatRestsOnADeadlineIsRepeated(t *testing.T) {
@@ -134,7 +135,7 @@ func TestAFailureIsPrintedBeforeItsRepeatAndSurvivesAnInterrupt(t *testing.T) {
 		Slug: checker.ApplicationProgress, Class: checker.Liveness, Status: checker.Fail, Total: 1,
 		Violations: []checker.Violation{{Headline: "the worker hangs"}},
 	}
-	plan := scenarios.Plan{Standard: &scenarios.Standard{Time: scenarios.TimeSkipped}}
+	plan := scenarios.Plan{Workload: scenarios.Workload{Application: &scenarios.Application{}}, Standard: &scenarios.Standard{Time: services.TimeSkipped}}
 	_, blamed := repeatExactly(ctx, plan, o, checker.Verdict{Status: checker.Fail, Properties: []checker.Property{stall}})
 	if !strings.HasPrefix(printed, "note: the run has violated application-progress: the worker hangs.") {
 		t.Errorf("printed %q", printed)
@@ -171,11 +172,11 @@ func TestJumpsAreBlamedOnlyIfEveryComparisonAgrees(t *testing.T) {
 		"a heartbeat on a busy host":   {[]Result{short, fail, pass, fail, pass, fail}, "blamed true; exact inconclusive, waited 0s; outage 40s"},
 		"the wait for repeats was cut": {[]Result{result(reports.Passed, time.Minute, appnote.DrainWait)}, "blamed false; exact inconclusive, waited 0s; outage 15m0s"},
 	} {
-		plan := scenarios.Plan{Standard: &scenarios.Standard{Time: scenarios.TimeSkipped, Long: scenarios.LongWaits{Outage: int64(15 * time.Minute)}}}
+		plan := scenarios.Plan{Standard: &scenarios.Standard{Time: services.TimeSkipped, Long: services.LongWaits{Outage: int64(15 * time.Minute)}}}
 		runs := 0
 		var outage time.Duration // of the latest run
 		repeat, blamed := compareJumps(plan, func(dir string, alone scenarios.Plan) (Result, error) {
-			if want := []string{scenarios.TimeExact, scenarios.TimeSkipped}[runs%2]; alone.Standard.Time != want || runs == len(test.results) {
+			if want := []string{services.TimeExact, services.TimeSkipped}[runs%2]; alone.Standard.Time != want || runs == len(test.results) {
 				t.Fatalf("%s: unexpected run %s with the time %s", name, dir, alone.Standard.Time)
 			}
 			outage = time.Duration(alone.Standard.Long.Outage)

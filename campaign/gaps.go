@@ -20,7 +20,7 @@ func LikelyGaps(plan scenarios.Plan, world string) (gaps []subject.Gap) {
 			}
 		}
 	}
-	if len(plan.Faults) == 0 && plan.Standard == nil && plan.Files == nil {
+	if len(plan.Faults) == 0 && !plan.Demands().ChoosesFaults && plan.Files == nil {
 		slugs := []string{checker.MessageOrdering, checker.NoDataLoss, checker.ProducerProgress, checker.ConsumerProgress}
 		if t := plan.Target.Settings["transactions"]; t != "" && t != "no" { // aborted transactions put messages at risk
 			slugs = slices.Delete(slugs, 1, 2)
@@ -39,7 +39,7 @@ func LikelyGaps(plan scenarios.Plan, world string) (gaps []subject.Gap) {
 // under test supports.
 func someFaults(plan scenarios.Plan) string {
 	switch {
-	case plan.Workload.Application != nil && plan.Workload.Application.Builtin == "":
+	case plan.Demands().IsUsers:
 		return "faults: standard"
 	}
 	return "faults: hazards"

@@ -129,11 +129,12 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	}
 	check := checker.New(Config(plan, o.World))
 	tested, finishSubject := subjectOfRun(ctx, plan, o)
+	demands := plan.Demands()
 	run := reports.Run{
 		ID: filepath.Base(o.Dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
 		World: o.World, Noise: o.Noise, Command: commandOnRelease(o.Command, plan.Target), Settings: o.Lineage.Settings, Shrunk: o.Lineage.Shrunk,
 		Started: began.UTC().Format(time.RFC3339), Omissions: plan.Omissions, Subject: tested,
-		BuiltinApplication: plan.Workload.Application != nil && plan.Workload.Application.Builtin != "",
+		BuiltinApplication: demands.HasService && !demands.IsUsers,
 	}
 	how, err := runners[o.World](ctx, plan, o, check) // plan.RunsIn refused an unknown world
 	finishSubject()
@@ -144,7 +145,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 		run.Client.Broken = err != nil
 	}
 	if run.Client != nil {
-		run.Client.SideEffectsChecked = plan.Workload.Application != nil && !run.BuiltinApplication
+		run.Client.SideEffectsChecked = demands.IsUsers
 	}
 	if err == nil && !how.interrupted {
 		repeat, jumpCaused := repeatExactly(ctx, plan, o, check.Verdict())

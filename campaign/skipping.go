@@ -24,7 +24,7 @@ func runInProcesses(ctx context.Context, plan scenarios.Plan, o Options, check *
 	switch {
 	case plan.Files != nil:
 		return runFileTrial(ctx, plan, o, check)
-	case !plan.SkipsTime():
+	case !plan.Demands().SkipsTime:
 		return inRealTime("")
 	case len(plan.Target.Running) > 0:
 		return inRealTime("the brokers of target.running are outside the run")

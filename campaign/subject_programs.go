@@ -1,7 +1,6 @@
 package campaign
 
 import (
-	"maps"
 	"path/filepath"
 	"slices"
 
@@ -33,8 +32,8 @@ func workplacesOf(plan scenarios.Plan) (list []workplace) {
 	if c := plan.Compose; c != nil {
 		list = append(list, workplace{dir: &c.Dir})
 	}
-	if a := plan.Workload.Application; a != nil && a.Builtin == "" {
-		list = append(list, workplaceOfApplication(a))
+	if w := plan.Service().Workplace(); w != nil {
+		list = append(list, workplace{dir: w.Dir, commands: w.Commands, env: w.Env, builds: w.Builds})
 	}
 	if p := plan.Workload.Program; p != nil {
 		list = append(list, workplace{dir: &p.Dir, owner: clientOwner, commands: [][]string{p.Command}, env: p.Env})
@@ -43,25 +42,6 @@ func workplacesOf(plan scenarios.Plan) (list []workplace) {
 		list = append(list, workplace{dir: &d.Dir, owner: systemOwner, commands: [][]string{d.Start, d.Prepare, d.Client}, env: d.Env, builds: d.Prepare != nil})
 	}
 	return list
-}
-
-func workplaceOfApplication(a *scenarios.Application) workplace {
-	w := workplace{dir: &a.Dir, commands: [][]string{a.Prepare, a.List, a.DeadLetterCommand(), a.Invariant, a.Pending}, env: map[string]string{}, builds: a.Prepare != nil}
-	maps.Copy(w.env, a.Env)
-	for _, e := range a.Effects {
-		w.commands = append(w.commands, e.List)
-	}
-	if a.Send != nil {
-		w.commands = append(w.commands, a.Send.Command)
-	}
-	for _, service := range a.Services() {
-		w.commands = append(w.commands, service.Command, service.Prepare)
-		w.builds = w.builds || service.Prepare != nil
-		for name, value := range service.Env {
-			w.env[name] += ":" + value
-		}
-	}
-	return w
 }
 
 // addPrograms adds the files that the user's commands name, and returns a scan of each directory.

@@ -3,7 +3,7 @@ package checker
 import "pestle/services/check"
 
 // ApplicationInvariant is the name (slug) of the property application-invariant.
-const ApplicationInvariant = "application-invariant"
+const ApplicationInvariant = check.ApplicationInvariant
 
 func declareApplicationInvariant() declaration {
 	return declaration{

@@ -3,7 +3,7 @@ package checker
 import "pestle/services/check"
 
 // ApplicationProgress is the name (slug) of the property application-progress.
-const ApplicationProgress = "application-progress"
+const ApplicationProgress = check.ApplicationProgress
 
 func declareApplicationProgress() declaration {
 	return declaration{

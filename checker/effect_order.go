@@ -3,7 +3,7 @@ package checker
 import "pestle/services/check"
 
 // EffectOrder is the name (slug) of the property effect-order.
-const EffectOrder = "effect-order"
+const EffectOrder = check.EffectOrder
 
 func declareEffectOrder() declaration {
 	return declaration{

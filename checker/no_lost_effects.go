@@ -3,7 +3,7 @@ package checker
 import "pestle/services/check"
 
 // NoLostEffects is the name (slug) of the property no-lost-effects.
-const NoLostEffects = "no-lost-effects"
+const NoLostEffects = check.NoLostEffects
 
 func declareNoLostEffects() declaration {
 	return declaration{

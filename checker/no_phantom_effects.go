@@ -3,7 +3,7 @@ package checker
 import "pestle/services/check"
 
 // NoPhantomEffects is the name (slug) of the property no-phantom-effects.
-const NoPhantomEffects = "no-phantom-effects"
+const NoPhantomEffects = check.NoPhantomEffects
 
 func declareNoPhantomEffects() declaration {
 	return declaration{

@@ -3,7 +3,7 @@ package checker
 import "pestle/services/check"
 
 // NoRepeatedEffects is the name (slug) of the property no-repeated-effects.
-const NoRepeatedEffects = "no-repeated-effects"
+const NoRepeatedEffects = check.NoRepeatedEffects
 
 func declareNoRepeatedEffects() declaration {
 	return declaration{

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"pestle/compose/internal/stack"
-	"pestle/faults"
 )
 
 // This file finds out whether a service is healthy. Until a service has passed its check once, the
@@ -83,7 +82,7 @@ func (h *projectHost) checkFirstStart(ctx context.Context, s *service) error {
 		pauseAt = func(age time.Duration) time.Duration { return min(s.Health.PauseAt(age), unawaitedPause) }
 	}
 	return s.firstChecks.runIfDue(s.pod.process.startTime(), time.Now, pauseAt, func() error {
-		if s.pod.Role != faults.Application || s.pod.Store {
+		if !s.pod.HandlesInputs() {
 			if err := s.checkPorts(ctx, firstListenWithin); err != nil {
 				return err
 			}
@@ -107,7 +106,7 @@ func (h *projectHost) isAwaited(s *service) bool {
 // image, as an API's is in a worker. The warm-up then shows whether the service works.
 func (h *projectHost) isCheckForeign(s *service, age time.Duration) bool {
 	hasPassed := slices.ContainsFunc(h.services, func(other *service) bool { return other.Service == s.Service && other.wasHealthy.Load() })
-	return s.Inherits && isInstance(s.pod.Process) && !h.isAwaited(s) && !hasPassed && age >= inheritedWithin
+	return s.Inherits && s.pod.Process.HandlesInputs() && !h.isAwaited(s) && !hasPassed && age >= inheritedWithin
 }
 
 // dropHealthCheck makes each container of a service count as ready once it has started.

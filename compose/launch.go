@@ -111,7 +111,7 @@ func (l Launch) attempt(ctx context.Context, unskipped string) (out driver.Outco
 	r := &launcher{Launch: l}
 	r.task = assignment{Version: l.Version, Plan: l.Plan.Canonical(), Unskipped: unskipped, Lesson: l.lesson}
 	r.task.Secrets, r.task.Public = l.Plan.KnownSecrets(), l.Plan.PublicText()
-	r.task.OnClock = l.Plan.Compose != nil && l.Plan.SkipsTime() && unskipped == ""
+	r.task.OnClock = l.Plan.Compose != nil && l.Plan.Demands().SkipsTime && unskipped == ""
 	if err = r.create(ctx); err == nil {
 		out, complete, err = r.attend(ctx)
 	} else if ctx.Err() != nil {

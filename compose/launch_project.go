@@ -88,7 +88,7 @@ func (r *launcher) readProject(ctx context.Context) (err error) {
 func (r *launcher) readCredentials(ctx context.Context) (secrets []secret.Known, err error) {
 	plan := r.Plan
 	auth := *cmp.Or(plan.Target.Auth, new(target.Auth))
-	for _, name := range append(auth.Variables(), plan.Workload.Application.RequestVariables()...) {
+	for _, name := range append(auth.Variables(), plan.RequestVariables()...) {
 		value, err := r.copy.Credential(ctx, name)
 		if err != nil {
 			return nil, err
@@ -167,7 +167,7 @@ func (r *launcher) createProject(ctx context.Context) error {
 
 // warnOfPauses says before the run that the engine cannot inject its pauses.
 func (r *launcher) warnOfPauses() {
-	pauses := r.Plan.Standard != nil || slices.ContainsFunc(r.Plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.Pause })
+	pauses := r.Plan.Demands().ChoosesFaults || slices.ContainsFunc(r.Plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.Pause })
 	if why := r.engine.cannotFreeze(); pauses && why != "" {
 		r.Progress("note: " + why + "; a run that needs such a pause cannot pass")
 	}

@@ -13,6 +13,7 @@ import (
 	"pestle/history/stream"
 	"pestle/internal/wait"
 	"pestle/scenarios"
+	"pestle/services"
 	"pestle/systems"
 	"pestle/systems/catalog"
 	"pestle/systems/target"
@@ -71,7 +72,7 @@ func (h *projectHost) whenBrokerServes(ctx context.Context, request wait.Check) 
 // the services already store the message's subject.
 func (b *lessonBroker) createInput(ctx context.Context) error {
 	w := &b.plan.Workload
-	if w.Application.OwnInputs() {
+	if b.plan.Demands().OwnInputs {
 		return nil
 	}
 	names := b.plan.Target.NamesOf(w.Topic)
@@ -84,7 +85,7 @@ func (b *lessonBroker) createInput(ctx context.Context) error {
 	if err != nil {
 		return wait.Final(err)
 	}
-	return b.create(ctx, system, w.Topic, w.Application.Channel)
+	return b.create(ctx, system, w.Topic, b.plan.Demands().Channel)
 }
 
 // topicWithSubject returns the services' own topic for a subject, or "".
@@ -126,7 +127,7 @@ func (b *lessonBroker) Publish(ctx context.Context, number uint64, body string) 
 	}
 	config := b.clientConfig()
 	config.Topic = b.plan.Workload.Topic
-	config.Channels = []string{b.plan.Workload.Application.Channel}
+	config.Channels = []string{b.plan.Demands().Channel}
 	outcomes := make(chan workload.Event, 2) // a late outcome can follow the first
 	client, err := system.Connect("", config, func(e workload.Event) {
 		if e.Kind == workload.EvAck || e.Kind == workload.EvFail || e.Kind == workload.EvUnknown {
@@ -154,8 +155,8 @@ var notInAnyName = regexp.MustCompile(`[^\w-]`)
 
 // Subscribe implements learn.World. A system that routes messages to its topics gets the name as the
 // route of a new topic.
-func (b *lessonBroker) Subscribe(ctx context.Context, name string) (target.Names, func() []string, error) {
-	names := target.Names{Topic: name, Channel: scenarios.OutputChannel}
+func (b *lessonBroker) Subscribe(ctx context.Context, name string) (services.Names, func() []string, error) {
+	names := services.Names{Topic: name, Channel: services.OutputChannel}
 	t := b.plan.Target
 	kind, _ := t.Describe()
 	own := "pestle-" + notInAnyName.ReplaceAllString(name, "-")
@@ -171,7 +172,7 @@ func (b *lessonBroker) Subscribe(ctx context.Context, name string) (target.Names
 		return names, nil, fmt.Errorf("%s also holds the inputs", names.Topic)
 	}
 	if names.Topic != name {
-		t.Names = append(slices.Clone(t.Names), names)
+		t.Names = append(slices.Clone(t.Names), target.Names(names))
 	}
 	system, err := catalog.Open(t)
 	if err == nil {

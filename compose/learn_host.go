@@ -22,6 +22,7 @@ import (
 	"pestle/internal/wait"
 	"pestle/run/driver"
 	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/learn"
 	"pestle/systems"
 )
@@ -56,7 +57,7 @@ func (h *projectHost) followExample(ctx context.Context, plan scenarios.Plan, ta
 	if err := c.startServices(ctx, task); err != nil {
 		return err
 	}
-	if plan.Target.Adopted && !plan.Workload.Application.OwnInputs() {
+	if plan.Target.Adopted && !plan.Demands().OwnInputs {
 		c.awaitDeclarations(ctx, task.Brokers)
 		if err := h.whenBrokerServes(ctx, c.createInput); err != nil {
 			return err
@@ -89,14 +90,14 @@ func (c *classroom) Steps() []appnote.Step {
 }
 
 func (c *classroom) serviceRunBy(process string) string {
-	all := c.host.layout.Plan.Workload.Application.Processes
-	return all[slices.IndexFunc(all, func(s scenarios.Service) bool { return s.Name == process })].Compose
+	all := c.host.layout.Plan.Demands().Programs
+	return all[slices.IndexFunc(all, func(s services.Service) bool { return s.Name == process })].Compose
 }
 
 // logEndings quotes the end of the log of each of the team's services.
 func (h *projectHost) logEndings() (lines []string) {
 	for _, s := range h.services {
-		if isInstance(s.pod.Process) {
+		if s.pod.Process.HandlesInputs() {
 			lines = append(lines, h.logEnding(s))
 		}
 	}
@@ -140,14 +141,14 @@ func (c *classroom) startServices(ctx context.Context, task learn.Task) error {
 	h := c.host
 	go c.restartExited(ctx)
 	for _, p := range h.layout.Processes {
-		if isInstance(p) {
+		if p.HandlesInputs() {
 			if err := h.Start(p.Name); err != nil {
 				return err
 			}
 		}
 	}
 	for _, s := range h.services {
-		if isInstance(s.pod.Process) {
+		if s.pod.Process.HandlesInputs() {
 			if err := h.await(s, stack.Started); err != nil {
 				return err
 			}
@@ -216,7 +217,7 @@ func (c *classroom) Exec(ctx context.Context, service string, command []string) 
 	ctx, cancel := context.WithTimeout(ctx, callWithin/3)
 	defer cancel()
 	var output, complaint bytes.Buffer
-	err := c.host.Exec(ctx, scenarios.ServiceProcess(service), systems.Command{Args: command}, &output, &complaint)
+	err := c.host.Exec(ctx, faults.ServiceProcess(service), systems.Command{Args: command}, &output, &complaint)
 	return output.Bytes(), withComplaint(err, cmp.Or(complaint.String(), output.String()))
 }
 

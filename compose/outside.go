@@ -13,7 +13,7 @@ import (
 	"pestle/faults/agent"
 	"pestle/internal/runclock"
 	"pestle/internal/setup"
-	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/outside"
 )
 
@@ -35,15 +35,9 @@ func (h *projectHost) startStandIn(ctx context.Context) (err error) {
 		return nil
 	}
 	defer runclock.Hold()()
-	a := h.layout.Plan.Workload.Application
-	var calls []scenarios.CallPattern
-	for _, e := range h.layout.Plan.Effects() {
-		if e.Calls != "" {
-			calls = append(calls, e.Calls)
-		}
-	}
+	responses, calls := h.layout.Plan.Service().OutsideCalls()
 	h.outside, err = outside.New(outside.Options{
-		Responses: a.Outside, Effects: calls, ServiceAt: h.serviceAt, TrustDir: stack.TrustDir,
+		Responses: responses, Effects: calls, ServiceAt: h.serviceAt, TrustDir: stack.TrustDir,
 		MachineNames: h.task.Outside.MachineNames, Published: slices.Sorted(maps.Keys(h.task.Outside.Published)), DialPublished: h.dialPublished,
 	})
 	if err == nil {
@@ -55,7 +49,7 @@ func (h *projectHost) startStandIn(ctx context.Context) (err error) {
 	err = h.connectStandIn(ctx)
 	switch {
 	case err == nil:
-	case len(calls) > 0 || len(a.Outside) > 0:
+	case len(calls) > 0 || len(responses) > 0:
 		return setup.Error(setup.Target, fmt.Errorf("answer the calls to outside hosts: %w", err), "The engine's kernel needs nftables with NAT.")
 	default:
 		h.options.Progress("note: calls to outside hosts will fail, because Pestle cannot answer them here: " + err.Error())
@@ -115,7 +109,7 @@ func (h *projectHost) serviceAt(address netip.Addr) string {
 }
 
 // OutsideEffects returns a line for each call that the pattern of an effect selects. The driver looks for this method.
-func (h *projectHost) OutsideEffects(calls scenarios.CallPattern) []byte {
+func (h *projectHost) OutsideEffects(calls services.CallPattern) []byte {
 	return h.outside.Effects(calls)
 }
 

@@ -15,7 +15,6 @@ import (
 	"pestle/internal/setup"
 	"pestle/internal/wait"
 	"pestle/run/driver"
-	"pestle/scenarios"
 	"pestle/systems"
 )
 
@@ -78,7 +77,7 @@ func (h *projectHost) tryPreparation(ctx context.Context, p stack.Preparation) (
 func (h *projectHost) runPreparation(ctx context.Context, p stack.Preparation) error {
 	if p.Container == "" {
 		var output bytes.Buffer
-		err := h.Exec(ctx, scenarios.ServiceProcess(p.Service), systems.Command{Args: p.Command}, &output, &output)
+		err := h.Exec(ctx, faults.ServiceProcess(p.Service), systems.Command{Args: p.Command}, &output, &output)
 		return withComplaint(err, h.objects.secrets.Quoted(output.String()))
 	}
 	further := &process{engine: h.engine, name: p.Container, id: h.objects.name(p.Container), log: h.objects.logPath(p.Container), secrets: h.objects.secrets}

@@ -155,7 +155,7 @@ func (h *projectHost) createClient(ctx context.Context, p *pod) error {
 	if h.task.OnClock {
 		p.process.pipe = commandPipe(p.Name)
 	}
-	if a := h.layout.Plan.Workload.Application; a.OwnInputs() && a.Send.Service != "" {
+	if h.layout.Plan.Service().Containers().Sender != "" {
 		return writeStartFile(p.Name, command)
 	}
 	mounts := h.mounts(p.Process)
@@ -257,10 +257,10 @@ func (h *projectHost) Query(ctx context.Context, in string, c systems.Command, s
 
 func (h *projectHost) runIn(ctx context.Context, execute executor, in string, c systems.Command, stdout, stderr io.Writer) error {
 	i := slices.IndexFunc(h.services, func(s *service) bool {
-		return (in == s.Process || in == scenarios.ServiceProcess(s.Service)) && !s.pod.process.isDown()
+		return (in == s.Process || in == faults.ServiceProcess(s.Service)) && !s.pod.process.isDown()
 	})
 	if i < 0 {
-		return fmt.Errorf("%s is not running", strings.TrimPrefix(in, scenarios.ServiceProcess("")))
+		return fmt.Errorf("%s is not running", strings.TrimPrefix(in, faults.ServiceProcess("")))
 	}
 	return execute(&h.services[i].pod.process, ctx, container.ExecOptions{Cmd: c.Args, Env: slices.Concat(h.task.Env, c.Env)}, stdout, stderr)
 }

@@ -12,7 +12,6 @@ import (
 	"pestle/internal/runclock"
 	"pestle/run/driver"
 	"pestle/run/inject"
-	"pestle/scenarios"
 )
 
 // This file puts the copy of a project on a clock that skips idle time. The tracer of the harness
@@ -40,11 +39,9 @@ func follow(traced []string) []string {
 	return slices.Insert(traced, len(traceCommand), "--clock", "follow", "--clock-dir", clockDir)
 }
 
-func isInstance(p scenarios.Process) bool { return p.Role == faults.Application && !p.Store }
-
 // traced implements stack.Site.Trace.
 func (r *launcher) traced(t stack.Tracee) (command []string) {
-	if isInstance(t.Process) {
+	if t.Process.HandlesInputs() {
 		command = driver.Layout{Plan: r.Plan}.Traced(t.Process, driver.Site{Program: programPath, Dir: runPath}, t.Command)
 	}
 	switch {
@@ -87,7 +84,7 @@ func (s *service) failedAtOnce(e driver.Exit) bool {
 // real time, where it has no tracer, and reports whether it has.
 func (h *projectHost) blameTracer(s *service) bool {
 	optional := s.pod.Role == "" && !s.Job
-	if !h.task.OnClock || isInstance(s.pod.Process) || optional && s.lasted.Load() {
+	if !h.task.OnClock || s.pod.Process.HandlesInputs() || optional && s.lasted.Load() {
 		return false
 	}
 	refusal := &clockRefusal{"the service " + s.Service + " did not start under Pestle's tracer"}

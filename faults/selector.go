@@ -169,3 +169,17 @@ func Resolve(f Fault, c Cluster) (Fault, bool) {
 // hasSelector reports whether f's target or peer is a role, such as "leader", rather than a
 // process name.
 func (f Fault) hasSelector() bool { return IsSelector(f.Target) || IsSelector(f.Peer) }
+
+// The words with which a scenario aims at several brokers, or at one that its seed draws. A plan has none of them.
+const (
+	AllBrokers          = "brokers"  // all brokers at once
+	MostBrokers         = "majority" // a random bare majority at once
+	AnyFollower         = "follower"
+	AllFollowers        = "followers" // all brokers except the leader, at once
+	AnyMetadataFollower = "metadata-follower"
+)
+
+// ClusterWords lists the fault targets of a scenario that are valid only in a cluster.
+func ClusterWords() []string {
+	return []string{Leader, AnyFollower, MetadataLeader, AnyMetadataFollower, AllFollowers, AllBrokers, MostBrokers}
+}

@@ -81,3 +81,6 @@ const (
 
 // Locate returns the message, the channel, the position and the time of the event.
 func (e *Event) Locate() (id, channel, pos string, t int64) { return e.ID, e.Channel, e.Pos, e.T }
+
+// Harness is the source of the events that the harness itself records.
+const Harness = "harness"

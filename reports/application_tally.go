@@ -112,12 +112,12 @@ func newApplicationTally(plan scenarios.Plan) *applicationTally {
 	if s := plan.Standard; s != nil {
 		t.waits = map[appnote.Wait]waitLengths{
 			appnote.DrainWait:    {plan.Phases.DrainWithin, s.Long.Drain},
-			appnote.RecoveryWait: {plan.RecoverWithin(), s.Long.Recovery},
+			appnote.RecoveryWait: {plan.Service().RecoverWithin(), s.Long.Recovery},
 		}
 	}
 	t.delays.effects = t.Effects
 	t.delays.pending = map[string]*pendingInput{}
-	if plan.SkipsTime() {
+	if plan.Service().SkipsTime() {
 		t.Clock = &ApplicationClock{}
 	}
 	for _, p := range scenarios.Cast(plan) {

@@ -7,6 +7,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/scenarios"
+	"pestle/services"
 )
 
 func TestAnUndecidedOrUnfinishedFaultHasNotPassed(t *testing.T) {
@@ -51,7 +52,7 @@ func TestAnInterruptedRunCountsTheFaultsThatWereLeft(t *testing.T) {
 }
 
 func TestAHintNamesTheRealLengthOfTheWait(t *testing.T) {
-	plan := scenarios.Plan{Standard: &scenarios.Standard{Time: scenarios.TimeSkipped, Long: scenarios.LongWaits{Drain: 65 * minute}}}
+	plan := scenarios.Plan{Standard: &scenarios.Standard{Time: services.TimeSkipped, Long: services.LongWaits{Drain: 65 * minute}}}
 	plan.Phases.DrainWithin = 70 * second
 	queued := checker.Violation{Code: "input-stranded", Detail: "it is in " + appnote.PendingList}
 	skipped := Run{Application: applicationAfter(plan)}

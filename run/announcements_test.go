@@ -7,12 +7,12 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 func TestALongWaitSaysWhatItIsFor(t *testing.T) {
 	for lease, want := range map[int64][]appnote.Wait{50 * second: nil, 2 * minute: {appnote.DrainWait}} {
-		plan := withParts("kill/store", scenarios.StandardSteps)
+		plan := withParts("kill/store", services.StandardSteps)
 		plan.Long.Drain = modelDrain
 		s := serviceModel{steps: storeThenAck, clock: allSkipped, lease: lease}
 		s.run(t, plan)
@@ -31,7 +31,7 @@ func TestALongWaitSaysWhatItIsFor(t *testing.T) {
 
 func TestEachTrialSaysHowManyFollow(t *testing.T) {
 	s := serviceModel{steps: storeThenAck}
-	s.run(t, withParts("", scenarios.StandardOutages))
+	s.run(t, withParts("", services.StandardOutages))
 	var got []int
 	for _, e := range s.lines {
 		if n, ok := e.AppNote().(appnote.TrialBegan); ok {
@@ -44,7 +44,7 @@ func TestEachTrialSaysHowManyFollow(t *testing.T) {
 }
 
 func TestAnEffectThatIsListedLateDoesNotDiscardTheWaitForAnother(t *testing.T) {
-	plan := withParts("kill/store", scenarios.StandardSteps)
+	plan := withParts("kill/store", services.StandardSteps)
 	s := serviceModel{steps: storeThenAck, clock: allSkipped, lease: 600 * minute, listsLateAfter: 3900 * millisecond}
 	s.run(t, plan)
 	closed := slices.IndexFunc(s.lines, func(e history.Event) bool { return e.What == history.NoteAppOverdue })

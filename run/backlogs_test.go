@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"pestle/scenarios"
+	"pestle/services"
 )
 
 // batchModel makes an instance of a serviceModel take all waiting inputs at once.
@@ -42,8 +43,8 @@ func (b *batchModel) losesRest(how End) bool { return b != nil && b.acksEarly &&
 // withParts returns the standard faults with only the given parts, in a run that skips time.
 func withParts(only string, parts ...string) *scenarios.Standard {
 	s := standard(only)
-	s.Time = scenarios.TimeSkipped
-	s.Long = scenarios.LongWaits{Outage: 15 * minute, Recovery: minute, Drain: minute}
+	s.Time = services.TimeSkipped
+	s.Long = services.LongWaits{Outage: 15 * minute, Recovery: minute, Drain: minute}
 	s.Skip = without(strings.Fields("outages stores calls steps deployments joins restarts inputs backlogs poison races"), parts)
 	return s
 }
@@ -54,9 +55,9 @@ func TestABacklogShowsTheLossOfABatch(t *testing.T) {
 		part    string
 		want    string
 	}{
-		"a crash":           {batchModel{acksEarly: true}, scenarios.StandardSteps, "backlog-kill/store"},
-		"a failed call":     {batchModel{acksOnFailure: true}, scenarios.StandardCalls, "backlog-error/store"},
-		"a malformed input": {batchModel{acksOnFailure: true}, scenarios.StandardInputs, "input/backlog"},
+		"a crash":           {batchModel{acksEarly: true}, services.StandardSteps, "backlog-kill/store"},
+		"a failed call":     {batchModel{acksOnFailure: true}, services.StandardCalls, "backlog-error/store"},
+		"a malformed input": {batchModel{acksOnFailure: true}, services.StandardInputs, "input/backlog"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			blamed := func(batches batchModel, parts ...string) []string {
@@ -66,10 +67,10 @@ func TestABacklogShowsTheLossOfABatch(t *testing.T) {
 				}
 				return blamedTrials(s.run(t, withParts("", parts...)))
 			}
-			if got := blamed(test.batches, test.part, scenarios.StandardBacklogs); len(without([]string{test.want}, got)) > 0 {
+			if got := blamed(test.batches, test.part, services.StandardBacklogs); len(without([]string{test.want}, got)) > 0 {
 				t.Errorf("the blamed faults are %q, want %s", got, test.want)
 			}
-			if got := blamed(batchModel{}, test.part, scenarios.StandardBacklogs); got != nil {
+			if got := blamed(batchModel{}, test.part, services.StandardBacklogs); got != nil {
 				t.Errorf("a correct service fails at %q", got)
 			}
 		})
@@ -78,7 +79,7 @@ func TestABacklogShowsTheLossOfABatch(t *testing.T) {
 
 func TestTheFaultHitsAnInputBetweenOthers(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, clock: allSkipped, batches: &batchModel{acksEarly: true}, calls: &callModel{}}
-	verdict := s.run(t, withParts("backlog-kill/store", scenarios.StandardSteps, scenarios.StandardBacklogs))
+	verdict := s.run(t, withParts("backlog-kill/store", services.StandardSteps, services.StandardBacklogs))
 	const afterTheThirdOfSix = 3
 	if got := rowOf(verdict, "crash").NoLoss.Violations; got != afterTheThirdOfSix {
 		t.Errorf("%d inputs were lost, want %d", got, afterTheThirdOfSix)
@@ -87,7 +88,7 @@ func TestTheFaultHitsAnInputBetweenOthers(t *testing.T) {
 
 func TestASkippedFaultDoesNotReturnInANewPart(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, instances: 2, clock: allSkipped, calls: &callModel{}, dedup: &dedupModel{}}
-	s.run(t, withParts("", scenarios.StandardRestarts, scenarios.StandardBacklogs, scenarios.StandardPoison, scenarios.StandardRaces))
+	s.run(t, withParts("", services.StandardRestarts, services.StandardBacklogs, services.StandardPoison, services.StandardRaces))
 	for _, name := range s.struck() {
 		if !strings.HasPrefix(name, "restart/") && !strings.HasPrefix(name, "kill-quiet/") {
 			t.Errorf("%s ran", name)

@@ -76,7 +76,7 @@ func (m *Machine) startWithin() int64 {
 // faults have their own waits.
 func (m *Machine) brokersAreDown() {
 	isCurrent := m.now >= m.servedAt+m.plan.Phases.Recovery
-	if isCurrent && m.plan.Standard == nil && m.phase != history.PhaseVerify {
+	if isCurrent && !m.serviceState.demands.ChoosesFaults && m.phase != history.PhaseVerify {
 		m.outage.begin(m.activeTime())
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"pestle/checker"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // runWithBudget runs all parts on a service with three requests, and returns the names of the trials.
@@ -38,7 +38,7 @@ func TestTheSmallestBudgetHasTheEssentialFaults(t *testing.T) {
 	essential := strings.Fields("outage/application-queue-1/recent outage/application-queue-1/recent-2 outage/application-queue-1/recent-3 outage/application-queue-1/busy " +
 		"kill/store kill/ack kill-after/store kill-after/ack hold/store hold/ack restart/application/0 restart/application/1 restart/application/2")
 	today := serviceModel{steps: storeThenAck, queueStore: "disk"}
-	plan := latest(scenarios.StandardDeployments)
+	plan := latest(services.StandardDeployments)
 	plan.Budget = second
 	today.run(t, plan)
 	if missing := without(essential, today.struck()); len(missing) > 0 {

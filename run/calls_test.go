@@ -9,6 +9,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/trials"
 )
 
@@ -70,10 +71,10 @@ func (s *serviceModel) endCall() {
 
 func callsOnly(only string) *scenarios.Standard {
 	s := standard(only)
-	s.Time = scenarios.TimeSkipped
-	s.Long = scenarios.LongWaits{Recovery: 10 * minute}
-	s.Skip = []string{scenarios.StandardOutages, scenarios.StandardSteps, scenarios.StandardDeployments, scenarios.StandardJoins, scenarios.StandardRestarts, scenarios.StandardInputs}
-	s.Skip = append(s.Skip, scenarios.StandardBacklogs, scenarios.StandardPoison)
+	s.Time = services.TimeSkipped
+	s.Long = services.LongWaits{Recovery: 10 * minute}
+	s.Skip = []string{services.StandardOutages, services.StandardSteps, services.StandardDeployments, services.StandardJoins, services.StandardRestarts, services.StandardInputs}
+	s.Skip = append(s.Skip, services.StandardBacklogs, services.StandardPoison)
 	return s
 }
 
@@ -158,7 +159,7 @@ func TestWritesOfOneRequestShareFailedCallsAndHolds(t *testing.T) {
 			writes := []string{"parse", "store"}
 			s := serviceModel{steps: writes, request: writes, oneThread: true, calls: &callModel{timeout: second}, clock: allSkipped}
 			plan := callsOnly(test.only)
-			plan.Skip = slices.DeleteFunc(plan.Skip, func(part string) bool { return part == scenarios.StandardSteps })
+			plan.Skip = slices.DeleteFunc(plan.Skip, func(part string) bool { return part == services.StandardSteps })
 			s.run(t, plan)
 			names := slices.Compact(slices.Sorted(slices.Values(s.struck())))
 			if got := strings.Join(names, " "); got != test.want {

@@ -9,15 +9,15 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/scenarios"
-	"pestle/services/inputs"
+	"pestle/services"
 )
 
 const modelDrain = 3 * minute
 
 // crashesAndOutages returns a new plan with only the steps and the outages, and with a long drain.
 func crashesAndOutages() *scenarios.Standard {
-	s := latest(scenarios.StandardDeployments, scenarios.StandardJoins, scenarios.StandardRestarts, scenarios.StandardInputs)
-	s.Time = scenarios.TimeSkipped
+	s := latest(services.StandardDeployments, services.StandardJoins, services.StandardRestarts, services.StandardInputs)
+	s.Time = services.TimeSkipped
 	s.Long.Drain = modelDrain
 	return s
 }
@@ -37,8 +37,8 @@ func TestCrashesAtStepsLead(t *testing.T) {
 
 func TestEachTrialIsClosedBeforeTheNextBegins(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, instances: 2, lease: minute, clock: allSkipped}
-	s.run(t, withLongWaits(scenarios.TimeSkipped, ""))
-	record := inputs.New()
+	s.run(t, withLongWaits(services.TimeSkipped, ""))
+	record := New(Config{}).Inputs()
 	closed := false
 	for _, e := range s.lines {
 		record.Observe(e.T, &e)
@@ -155,7 +155,7 @@ func TestAListedDeadLetterIsNotAwaited(t *testing.T) {
 
 func TestACutWaitDoesNotHideWorkThatNeedsFurtherInputs(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, clock: neverIdle, lease: second, needsInput: true}
-	verdict := s.run(t, withLongWaits(scenarios.TimeSkipped, "kill/store"))
+	verdict := s.run(t, withLongWaits(services.TimeSkipped, "kill/store"))
 	if got := rowOf(verdict, appnote.Crash).Recovery.Status; got != checker.CellInconclusive {
 		t.Errorf("the recovery from a crash is %s", got)
 	}

@@ -10,6 +10,7 @@ import (
 	"pestle/internal/appnote"
 	"pestle/internal/testsize"
 	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/trials"
 )
 
@@ -64,7 +65,7 @@ func (r *rereadModel) read(s *serviceModel) {
 
 func (e *evidenceModel) declare(a *scenarios.Application) {
 	if e != nil && e.listsPending {
-		a.Send = &scenarios.Send{Command: []string{"send"}}
+		a.Send = &services.Send{Command: []string{"send"}}
 		a.Pending = []string{"pending"}
 	}
 }
@@ -174,7 +175,7 @@ func TestAHoldEndsOnlyWhenItsOnlyConsumerIsBlocked(t *testing.T) {
 		"a standby sweeps late":      {evidenceModel{blockedAfter: 20 * second, sweepsAfter: 4 * minute}, 2, false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			plan := withParts("hold/store", scenarios.StandardSteps)
+			plan := withParts("hold/store", services.StandardSteps)
 			plan.Long.Hold = longHold
 			s := serviceModel{steps: storeThenAck, clock: allSkipped, instances: test.instances, standby: true, evidence: &test.evidence, promises: noRepeatInCrashes}
 			causes := violatedCauses(s.run(t, plan))
@@ -205,7 +206,7 @@ func TestAMalformedInputIsWatchedWhileItCanReturn(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			test.evidence.readsMalformed = true
 			s := serviceModel{steps: storeThenAck, clock: allSkipped, evidence: &test.evidence}
-			plan := withParts("", scenarios.StandardInputs, scenarios.StandardPoison)
+			plan := withParts("", services.StandardInputs, services.StandardPoison)
 			if got := strings.Join(slices.Compact(violatedCauses(s.run(t, plan))), " "); got != test.want {
 				t.Errorf("got the violations %q, want %q", got, test.want)
 			}
@@ -234,7 +235,7 @@ func TestAMalformedInputMustBeGivenUp(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			evidence := evidenceModel{readsMalformed: true, copiesIt: true, rereads: test.rereads}
 			s := serviceModel{steps: storeThenAck, clock: allSkipped, evidence: &evidence}
-			verdict := s.run(t, withParts("input/damaged", scenarios.StandardInputs, scenarios.StandardPoison))
+			verdict := s.run(t, withParts("input/damaged", services.StandardInputs, services.StandardPoison))
 			if got := strings.Join(violatedCauses(verdict), " "); got != test.want {
 				t.Errorf("got the violations %q, want %q", got, test.want)
 			}
@@ -251,7 +252,7 @@ func TestASearchEndsTheWaitForARepeatOnlyWhenTheInputHasLeftItsQueue(t *testing.
 			steps: storeThenAck, clock: allSkipped, lease: 40 * second, promises: noRepeatInCrashes,
 			evidence: &evidenceModel{hiddenQueue: true, searchable: searchable},
 		}
-		s.run(t, withParts("", scenarios.StandardSteps))
+		s.run(t, withParts("", services.StandardSteps))
 		if got := rowOf(s.verdictOn(s.before("kill-after/")), appnote.Crash).NoRepeat.Violations; got != 1 {
 			t.Errorf("searchable: %v; the kill before the ack has shown %d repeats when it is closed, want 1", searchable, got)
 		}
@@ -266,7 +267,7 @@ func TestAFailedLookAtTheBacklogEndsNoWaitForARepeat(t *testing.T) {
 		steps: storeThenAck, clock: allSkipped, lease: 40 * second, promises: noRepeatInCrashes,
 		evidence: &evidenceModel{blindFor: 20 * second},
 	}
-	s.run(t, withParts("kill/ack", scenarios.StandardSteps))
+	s.run(t, withParts("kill/ack", services.StandardSteps))
 	if got := s.lengthOf("kill/ack"); got < s.lease {
 		t.Errorf("the trial was closed after %d s, before the input's lease was over", got/second)
 	}
@@ -275,7 +276,7 @@ func TestAFailedLookAtTheBacklogEndsNoWaitForARepeat(t *testing.T) {
 func TestThePendingListIsTestedInEveryRun(t *testing.T) {
 	for _, only := range []string{"", "kill/ack"} {
 		s := serviceModel{steps: storeThenAck, clock: allSkipped, evidence: &evidenceModel{listsPending: true}}
-		s.run(t, withParts(only, scenarios.StandardSteps))
+		s.run(t, withParts(only, services.StandardSteps))
 		if got := s.evidence.tested; !slices.Equal(got, []string{"store"}) {
 			t.Errorf("with only %q, the list was tested before %q", only, got)
 		}
@@ -293,13 +294,13 @@ func TestASecondLossOfAFailedRunGetsOneWholeWaitInAll(t *testing.T) {
 		promises map[string][]string
 		isShort  bool
 	}{
-		"long outages have followed": {[]string{scenarios.StandardSteps, scenarios.StandardOutages}, nil, true},
-		"little has followed":        {[]string{scenarios.StandardSteps}, nil, false},
-		"the run has not failed":     {[]string{scenarios.StandardSteps, scenarios.StandardOutages}, map[string][]string{"crash": {"recovery"}}, false},
+		"long outages have followed": {[]string{services.StandardSteps, services.StandardOutages}, nil, true},
+		"little has followed":        {[]string{services.StandardSteps}, nil, false},
+		"the run has not failed":     {[]string{services.StandardSteps, services.StandardOutages}, map[string][]string{"crash": {"recovery"}}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			plan := withParts("", test.parts...)
-			plan.Long = scenarios.LongWaits{Outage: 3 * minute, Drain: 6 * minute}
+			plan.Long = services.LongWaits{Outage: 3 * minute, Drain: 6 * minute}
 			s := serviceModel{steps: ackThenStore, clock: allSkipped, evidence: &evidenceModel{}, promises: test.promises}
 			verdict := s.run(t, plan)
 			if got := s.lastWait(); got < 3*minute != test.isShort {
@@ -315,8 +316,8 @@ func TestASecondLossOfAFailedRunGetsOneWholeWaitInAll(t *testing.T) {
 func TestAServiceThatHasStoppedForGoodGetsNoFurtherLongWait(t *testing.T) {
 	const long = 10 * minute
 	for promises, isShort := range map[string]bool{"no-loss recovery": true, "no-loss": false} {
-		plan := withParts("", scenarios.StandardSteps, scenarios.StandardOutages)
-		plan.Long = scenarios.LongWaits{Recovery: long, Drain: long}
+		plan := withParts("", services.StandardSteps, services.StandardOutages)
+		plan.Long = services.LongWaits{Recovery: long, Drain: long}
 		s := serviceModel{steps: storeThenAck, clock: allSkipped, locked: true, evidence: &evidenceModel{}, promises: map[string][]string{"crash": strings.Fields(promises)}}
 		verdict := s.run(t, plan)
 		if got := s.now - s.timesOf(history.NoteAppStalled)[0]; got < long != isShort {
@@ -330,7 +331,7 @@ func TestAServiceThatHasStoppedForGoodGetsNoFurtherLongWait(t *testing.T) {
 
 func TestTheFaultsGoOnIfTheRestartHelpsAFailedRun(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, clock: allSkipped, displaced: true, evidence: &evidenceModel{}}
-	s.run(t, withParts("", scenarios.StandardJoins, scenarios.StandardOutages))
+	s.run(t, withParts("", services.StandardJoins, services.StandardOutages))
 	if len(s.timesOf(history.NoteAppStalled)) == 0 {
 		t.Fatal("the application did not stall")
 	}

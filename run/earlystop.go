@@ -21,7 +21,7 @@ const (
 // mayMissStop reports whether p might not receive a stop yet. The services of a user are not
 // protected: one that does not stop is killed, which is no violation.
 func (m *Machine) mayMissStop(p *process) bool {
-	usersOwn := p.Role == faults.Application || p.Role == faults.Service
+	usersOwn := p.isUsers()
 	starting := p.running && !p.ready
 	return m.waits.slowStarts && starting && !usersOwn && !m.timedOut(p.startedAt, handlerWithin)
 }

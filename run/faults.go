@@ -40,9 +40,6 @@ func (m *Machine) beginChaos() {
 		m.scheduler.LeaveOut(l.ref, l.why)
 	}
 	m.planWaits()
-	if m.plan.Standard != nil {
-		m.trials.runner.RunStandard()
-	}
 }
 
 // planTime returns the time since the start of the chaos phase, as the plan's fault times
@@ -106,7 +103,7 @@ func (m *Machine) NextBrokerChange() (at int64, expected bool) {
 
 // forbidsFaults reports whether no fault of the plan may start now.
 func (m *Machine) forbidsFaults() bool {
-	return m.scheduler == nil || m.phase != history.PhaseChaos || m.quiet.open || m.quiet.wants(m.now) || m.operator.asked != nil || m.trials.runner.Busy() || m.outage.overdue
+	return m.scheduler == nil || m.phase != history.PhaseChaos || m.quiet.open || m.quiet.wants(m.now) || m.operator.asked != nil || m.service.State().Busy || m.outage.overdue
 }
 
 // reportAvailability tells the scheduler which brokers the cluster cannot count on.
@@ -233,7 +230,7 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 	if !m.isStep(a) {
 		m.scheduler.Ended(a.fault.Ref, m.planTime(m.now), a.evidence)
 	} else {
-		m.trials.entry(a.fault.Ref).Ended = m.now - m.chaosBegan
+		m.serviceState.entry(a.fault.Ref).Ended = m.now - m.chaosBegan
 	}
 	return true
 }
@@ -260,7 +257,7 @@ func (m *Machine) healDue(a *action) bool {
 // startSuccessor restarts the process that a fault ended or, for a Replace fault, starts a
 // new broker in its place.
 func (m *Machine) startSuccessor(a *action) {
-	if a.on.isSpareInstance() {
+	if a.on.Spare && a.on.isInstance {
 		return
 	}
 	if a.fault.ForGood && m.hasFellowConsumer(a.on) {
@@ -342,7 +339,7 @@ func (m *Machine) recordEffect(a *action, ev *Event) {
 		m.effective++
 		m.scheduler.Effective(a.fault.Ref, m.planTime(m.now))
 		a.on.diskDamaged = a.on.diskDamaged || a.spec.Class == faults.OfMedia
-	} else if e := m.trials.entry(a.fault.Ref); e.Effective == faults.Never {
+	} else if e := m.serviceState.entry(a.fault.Ref); e.Effective == faults.Never {
 		m.effective++
 		e.Effective = m.now - m.chaosBegan
 	}

@@ -8,6 +8,7 @@ import (
 	"pestle/internal/appnote"
 	"pestle/internal/testsize"
 	"pestle/scenarios"
+	"pestle/services"
 )
 
 const generatedServices = 24
@@ -42,8 +43,8 @@ func hiddenFailures(t *testing.T, seed uint64) (names []string) {
 	plan := func(only string) *scenarios.Standard {
 		s := standard(only)
 		s.Skip = nil
-		s.Time = scenarios.TimeSkipped
-		s.Long = scenarios.LongWaits{Drain: minute, Recovery: minute}
+		s.Time = services.TimeSkipped
+		s.Long = services.LongWaits{Drain: minute, Recovery: minute}
 		return s
 	}
 	whole := generateService(seed)

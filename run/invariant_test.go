@@ -9,6 +9,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/scenarios"
+	"pestle/services"
 )
 
 // modelInvariant is the command application.invariant of a serviceModel.
@@ -69,7 +70,7 @@ func invariantResult(v checker.Verdict) string {
 // crashesWithALongDrain returns a plan with only the faults at steps.
 func crashesWithALongDrain() *scenarios.Standard {
 	plan := crashesAndOutages()
-	plan.Skip = append(plan.Skip, scenarios.StandardOutages)
+	plan.Skip = append(plan.Skip, services.StandardOutages)
 	return plan
 }
 

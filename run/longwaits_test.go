@@ -8,12 +8,13 @@ import (
 	"pestle/history"
 	"pestle/internal/testsize"
 	"pestle/scenarios"
+	"pestle/services"
 )
 
 func withLongWaits(time, only string) *scenarios.Standard {
 	s := standard(only)
 	s.Time = time
-	s.Long = scenarios.LongWaits{Outage: 15 * minute, Recovery: 65 * minute, Drain: 65 * minute}
+	s.Long = services.LongWaits{Outage: 15 * minute, Recovery: 65 * minute, Drain: 65 * minute}
 	return s
 }
 
@@ -27,16 +28,16 @@ func TestLongWaitsLastAsLongAsTimeIsSkipped(t *testing.T) {
 		time, only string
 		want, cuts string
 	}{
-		"a client that gives up":         {serviceModel{givesUpAfter: 2 * minute, clock: allSkipped}, scenarios.TimeSkipped, "outage/long-idle", givesUp, ""},
-		"the same without a clock":       {serviceModel{givesUpAfter: 2 * minute}, scenarios.TimeSkipped, "outage/long-idle", "", "outage"},
-		"the same beside a spinner":      {serviceModel{givesUpAfter: 2 * minute, clock: neverIdle}, scenarios.TimeSkipped, "outage/long-idle", "", "outage"},
-		"the same replayed in real time": {serviceModel{givesUpAfter: 2 * minute}, scenarios.TimeReal, "outage/long-idle", givesUp, ""},
-		"one that gives up in 5 s":       {serviceModel{givesUpAfter: 5 * second, clock: allSkipped}, scenarios.TimeSkipped, "outage/long-idle", givesUp, ""},
-		"its outage is cut short":        {serviceModel{givesUpAfter: 5 * second, clock: neverIdle}, scenarios.TimeSkipped, "outage/long-idle", givesUpSoon, "outage recovery"},
-		"a lease of an hour":             {serviceModel{lease: 60 * minute, clock: allSkipped}, scenarios.TimeSkipped, "kill/store", "", ""},
-		"the same on a busy machine":     {serviceModel{lease: 60 * minute, clock: slowsDown}, scenarios.TimeSkipped, "kill/store", "", ""},
-		"a lease without an end":         {serviceModel{lease: 600 * minute, clock: allSkipped}, scenarios.TimeSkipped, "kill/store", lost, ""},
-		"a lease beside a spinner":       {serviceModel{lease: 60 * minute, clock: neverIdle}, scenarios.TimeSkipped, "kill/store", lost, "drain drain"},
+		"a client that gives up":         {serviceModel{givesUpAfter: 2 * minute, clock: allSkipped}, services.TimeSkipped, "outage/long-idle", givesUp, ""},
+		"the same without a clock":       {serviceModel{givesUpAfter: 2 * minute}, services.TimeSkipped, "outage/long-idle", "", "outage"},
+		"the same beside a spinner":      {serviceModel{givesUpAfter: 2 * minute, clock: neverIdle}, services.TimeSkipped, "outage/long-idle", "", "outage"},
+		"the same replayed in real time": {serviceModel{givesUpAfter: 2 * minute}, services.TimeReal, "outage/long-idle", givesUp, ""},
+		"one that gives up in 5 s":       {serviceModel{givesUpAfter: 5 * second, clock: allSkipped}, services.TimeSkipped, "outage/long-idle", givesUp, ""},
+		"its outage is cut short":        {serviceModel{givesUpAfter: 5 * second, clock: neverIdle}, services.TimeSkipped, "outage/long-idle", givesUpSoon, "outage recovery"},
+		"a lease of an hour":             {serviceModel{lease: 60 * minute, clock: allSkipped}, services.TimeSkipped, "kill/store", "", ""},
+		"the same on a busy machine":     {serviceModel{lease: 60 * minute, clock: slowsDown}, services.TimeSkipped, "kill/store", "", ""},
+		"a lease without an end":         {serviceModel{lease: 600 * minute, clock: allSkipped}, services.TimeSkipped, "kill/store", lost, ""},
+		"a lease beside a spinner":       {serviceModel{lease: 60 * minute, clock: neverIdle}, services.TimeSkipped, "kill/store", lost, "drain drain"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := test.service
@@ -93,9 +94,9 @@ func TestAKillAfterAStepRunsUnlessItEqualsTheNextKill(t *testing.T) {
 func TestWorkThatOnlyFurtherInputsFreeIsFound(t *testing.T) {
 	for _, needsInput := range []bool{false, true} {
 		s := serviceModel{steps: storeThenAck, clock: allSkipped, lease: second, slow: 200 * millisecond, needsInput: needsInput}
-		plan := latest(scenarios.StandardOutages, scenarios.StandardSteps)
-		plan.Time = scenarios.TimeSkipped
-		plan.Long = scenarios.LongWaits{Drain: 10 * minute}
+		plan := latest(services.StandardOutages, services.StandardSteps)
+		plan.Time = services.TimeSkipped
+		plan.Long = services.LongWaits{Drain: 10 * minute}
 		got := firstFinding(s.run(t, plan))
 		if found := strings.HasPrefix(got, "waits-for-further-inputs"); found != needsInput || !needsInput && got != "" {
 			t.Errorf("needs an input: %v; got the finding %q", needsInput, got)

@@ -9,7 +9,6 @@ import (
 	"pestle/internal/gap"
 	"pestle/internal/runnote"
 	"pestle/scenarios"
-	"pestle/services/inputs"
 	"pestle/services/trials"
 	"pestle/workload"
 )
@@ -97,8 +96,9 @@ type Machine struct {
 	filePoints    []string
 	leaders       faults.Cluster // as of the latest status poll
 
-	application application
-	trials      trialState
+	service      service
+	serviceState serviceState
+	inWindow     int64 // the service's number of effects when the open quiet window began
 
 	operation    *operation // the operator procedure in progress, such as an upgrade, or nil
 	stops        int        // number of faults that the plan does not list, such as the stops of a rolling restart
@@ -125,14 +125,11 @@ func New(c Config) *Machine {
 	m.episodes = newEpisodes(c.Plan)
 	m.lossSearch = newLossSearch(c)
 	m.waits.slowStarts = c.SlowStarts
-	m.application.startsAfter = c.StartsAfter
+	m.serviceState = serviceState{demands: c.Plan.Demands(), hostLimits: c.StartsAfter != nil}
 	m.adaptFaults(c)
 	m.hasFilePoints = slices.ContainsFunc(m.planned, faults.Fault.AtFilePoint)
 	m.watchdog.longest = longestFault(m.planned)
-	m.application.inputs = inputs.New(effectNames(m.plan)...)
-	if a := c.Plan.Workload.Application; a != nil && a.Builtin == "" {
-		m.trials.runner = trials.New(c.Plan, m.application.inputs, trialWorld{m})
-	}
+	m.service = trials.NewTest(c.Plan.Service(), c.StartsAfter, serviceRun{m})
 	m.stages = m.timetable()
 	m.stage = -1
 	return m
@@ -152,14 +149,14 @@ type stage struct {
 // timetable lists the stages of a run.
 func (m *Machine) timetable() []stage {
 	p, late := m.plan.Phases, m.plan.Workload.ConsumeAfterChaos
-	cold := func() bool { return m.acks < p.WarmUpAcks || m.awaitsFirstEffect() }
+	cold := func() bool { return m.acks < p.WarmUpAcks || m.service.State().AwaitsFirstEffect }
+	service := m.service.Stages(cold)
 	all := func(role faults.Role) (enter func(), done func() bool) {
 		return func() { m.startAll(role) }, func() bool { return m.settled(role) }
 	}
 	brokers, served := all(faults.Broker)
 	consumers, reading := m.startReaders, func() bool { return m.settled(faults.Consumer) }
 	producers, sending := all(faults.Producer)
-	pestleDeclares := func() bool { return !m.plan.Target.Adopted }
 	boot := func() {
 		brokers()
 		m.startAll(faults.Service)
@@ -167,24 +164,19 @@ func (m *Machine) timetable() []stage {
 	}
 	return slices.Concat([]stage{
 		{phase: history.PhaseBoot, enter: boot, done: m.rebooted},
-		{skip: pestleDeclares, done: m.startNextService},
-		{skip: pestleDeclares, done: func() bool { return false }, timeout: declareWithin},
-	}, m.createStages(), []stage{
+	}, stagesOf(service.BeforeTopics), m.createStages(), []stage{
 		{skip: func() bool { return late }, enter: consumers, done: reading},
-		{done: m.startNextService},
+	}, stagesOf(service.BeforeProducers), []stage{
 		{enter: func() { producers(); m.scheduleLate() }, done: sending},
-		// A run that fails to warm up skips chaos and ends as inconclusive.
-		{phase: history.PhaseWarmUp, enter: m.beginWarmUp, done: func() bool { return !cold() }, timeout: p.WarmUpWithin, onTimeout: m.warmUpTimedOut},
-		m.firstInvariantStage(cold),
-		{phase: history.PhaseChaos, skip: cold, enter: m.beginChaos, done: m.chaosOver},
-		m.settleStage(),
-		m.settledInvariantStage(),
-		m.badInputsStage(),
+		m.warmUpStage(service.WarmUp),
+	}, stagesOf(service.BeforeChaos), []stage{
+		m.chaosStage(service.Chaos, cold),
+	}, stagesOf(service.AfterChaos), []stage{
 		{phase: history.PhaseHeal, skip: cold, done: func() bool {
 			return len(m.actions) == 0 && m.operation == nil && m.operatorIdle() && served() && reading() && sending()
 		}},
 		m.finalAudit(),
-		m.lastCheckStage(),
+	}, stagesOf(service.AfterHeal), []stage{
 		m.backlogStage(),
 		m.replicasStage(),
 		// A built-in client creates its channel when it subscribes. A client program relies on Pestle.
@@ -194,11 +186,10 @@ func (m *Machine) timetable() []stage {
 		},
 		{phase: history.PhaseDrain, skip: func() bool { return !late }, enter: consumers, done: reading},
 		{phase: history.PhaseDrain, enter: m.beginDrain, done: m.drained, timeout: p.DrainWithin, onTimeout: m.drainTimedOut},
-		m.effectsStage(),
-		m.lastInvariantStage(),
+	}, stagesOf(service.AfterDrain), []stage{
 		{skip: func() bool { return p.Silence == 0 }, done: func() bool { return false }, timeout: p.Silence},
 		{phase: history.PhaseVerify, enter: m.beginVerify, done: func() bool { return m.ended(false) }},
-		m.storesStage(),
+	}, stagesOf(service.BeforeShutdown), []stage{
 		{skip: m.externalBrokers, enter: func() { m.endAll(true) }, done: func() bool { return m.ended(true) }},
 	})
 }
@@ -219,7 +210,7 @@ func (m *Machine) Step(now int64, ev Event, fx *Effects) {
 	if m.Over() {
 		return
 	}
-	m.holdPlanForApplication()
+	m.holdPlanForService()
 	m.handleEvent(&ev)
 	m.deadline = never
 	if m.stage < 0 {
@@ -327,7 +318,7 @@ func (m *Machine) handleEvent(ev *Event) {
 	case Broken:
 		m.broken = true
 	case EffectsSettled:
-		m.effectsSettled(ev.Slow)
+		m.service.EffectsSettled(ev.Slow)
 	case ReplicasRead:
 		m.replicasRead(ev)
 	case Stood:
@@ -358,13 +349,8 @@ func (m *Machine) Observe(now int64, e history.Event) {
 			p.ready, m.deadline = true, now
 		}
 	}
-	if m.trials.runner != nil {
-		m.observeForTrials(now, e)
-	} else if m.plan.Workload.Application != nil {
-		m.application.inputs.Observe(now, &e)
-	}
-	if e.Ev == history.Note && e.What == history.NoteEffect {
-		m.countEffect(now, e.ID)
+	if m.serviceState.demands.HasService {
+		m.observeForService(now, e)
 	}
 	m.replicas.observe(&e)
 	m.episodes.messages.Observe(&e)
@@ -389,8 +375,8 @@ func (m *Machine) Point(now int64, broker, name string) {
 
 // SetClock says how much idle time has been skipped so far, and whether more can be.
 func (m *Machine) SetClock(skipped int64, skips bool) {
-	m.trials.skipped = skipped
-	m.trials.skips = skips
+	m.serviceState.skipped = skipped
+	m.serviceState.skips = skips
 }
 
 // NextDeadline returns the time at which Step must be called if no event arrives earlier.
@@ -476,7 +462,7 @@ func (m *Machine) advance() {
 	m.operate()
 	m.advanceFaults()
 	m.watchFilePoints()
-	m.advanceTrials()
+	m.advanceService()
 	m.advanceOperation()
 	m.advanceAudit()
 	m.keepQuiet()
@@ -500,9 +486,10 @@ type Wait = trials.Wait
 
 // Progress returns the run's current phase and counters.
 func (m *Machine) Progress() Progress {
+	trial, left, wait := m.service.Progress()
 	return Progress{
 		Phase: m.phase, Acks: m.acks, Consumes: m.consumes, Faults: m.effective, Waiting: m.waiting(), Episode: m.describeEpisode(),
-		Trial: m.trials.runner.Current(), TrialsLeft: m.trials.runner.Left(), Wait: m.trials.runner.Wait(),
+		Trial: trial, TrialsLeft: left, Wait: wait,
 		Activity: m.activity(),
 	}
 }
@@ -517,7 +504,7 @@ func (m *Machine) Faults() []faults.Entry {
 	if m.scheduler == nil {
 		return nil
 	}
-	return m.trials.complete(m.scheduler.Entries())
+	return m.serviceState.complete(m.scheduler.Entries())
 }
 
 // Gaps returns the planned faults that were skipped, and the phases if the run was cut short.

@@ -7,12 +7,13 @@ import (
 
 	"pestle/history"
 	"pestle/scenarios"
+	"pestle/services"
 )
 
 // latest returns the standard faults of a new plan, without some parts and without the calls.
 func latest(skip ...string) *scenarios.Standard {
 	s := standard("")
-	s.Skip = append(skip, scenarios.StandardCalls)
+	s.Skip = append(skip, services.StandardCalls)
 	return s
 }
 
@@ -30,7 +31,7 @@ func (s *serviceModel) timesOf(what string) (times []int64) {
 
 func TestANewPlanHasAllPartsInOrder(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, peers: []string{"the broker", "mail"}}
-	if got := firstFinding(s.run(t, latest(scenarios.StandardSteps))); got != "" {
+	if got := firstFinding(s.run(t, latest(services.StandardSteps))); got != "" {
 		t.Errorf("a correct service has the finding %q", got)
 	}
 	const want = "deploy/application/load stop/store stop/ack deploy/application/join restart/application/1 restart/application/2 " +
@@ -126,7 +127,7 @@ func TestACrashLoopOnAMalformedInputIsNotWaitedOut(t *testing.T) {
 
 func TestACrashLoopOfOneInstanceIsReportedBesideAWorkingOne(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, instances: 2, relapses: "application-2", clock: allSkipped, promises: map[string][]string{"bad-input": {"recovery"}}}
-	got := firstFinding(s.run(t, withLongWaits(scenarios.TimeSkipped, "input/damaged")))
+	got := firstFinding(s.run(t, withLongWaits(services.TimeSkipped, "input/damaged")))
 	if !strings.Contains(got, "application-2 is in a crash loop") {
 		t.Errorf("the finding is %q", got)
 	}
@@ -135,7 +136,7 @@ func TestACrashLoopOfOneInstanceIsReportedBesideAWorkingOne(t *testing.T) {
 func TestAMalformedInputThatEndsEachLeaseWithAnExitIsACrashLoop(t *testing.T) {
 	for exits, loops := range map[int]bool{5: false, 1000: true} {
 		s := serviceModel{steps: storeThenAck, leasedExits: exits, lease: 30 * second, clock: allSkipped, promises: map[string][]string{"bad-input": {"recovery"}}}
-		plan := withLongWaits(scenarios.TimeSkipped, "input/damaged")
+		plan := withLongWaits(services.TimeSkipped, "input/damaged")
 		finding := firstFinding(s.run(t, plan))
 		if got := strings.Contains(finding, "crash loop after a damaged input"); got != loops {
 			t.Errorf("with at most %d exits, the finding is %q", exits, finding)
@@ -145,7 +146,7 @@ func TestAMalformedInputThatEndsEachLeaseWithAnExitIsACrashLoop(t *testing.T) {
 
 func TestAMalformedInputComesAfterTheWaitForALease(t *testing.T) {
 	s := serviceModel{steps: storeThenAck, poisoned: true, lease: 60 * minute, clock: allSkipped}
-	plan := withLongWaits(scenarios.TimeSkipped, "")
+	plan := withLongWaits(services.TimeSkipped, "")
 	s.run(t, plan)
 	if len(s.leased) > 0 {
 		t.Errorf("the inputs %v were still leased at the end", s.leased)

@@ -7,7 +7,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/trials"
 )
 
@@ -79,7 +79,7 @@ func blamedTrials(v checker.Verdict) (names []string) {
 func runPoisoned(t *testing.T, retries retryModel) (watched appnote.Watched, verdict checker.Verdict) {
 	t.Helper()
 	s := serviceModel{steps: storeThenAck, clock: allSkipped, calls: &callModel{}, retries: &retries}
-	verdict = s.run(t, withParts("poison/store", scenarios.StandardCalls, scenarios.StandardPoison))
+	verdict = s.run(t, withParts("poison/store", services.StandardCalls, services.StandardPoison))
 	for _, e := range s.lines {
 		if n, ok := e.AppNote().(appnote.Watched); ok {
 			watched = n

@@ -44,7 +44,7 @@ func (m *Machine) keepQuiet() {
 	q.lastAck.observe(m.acks, m.now)
 	q.lastConsume.observe(m.consumes, m.now)
 	switch {
-	case len(m.actions) > 0 || m.stepping() || m.clientStarting() || m.trials.runner.Disturbs():
+	case len(m.actions) > 0 || m.stepping() || m.clientStarting() || m.service.State().Disturbs:
 		q.faultFreeSince = never
 	case q.faultFreeSince == never:
 		q.faultFreeSince = m.now
@@ -74,7 +74,7 @@ func (m *Machine) keepQuiet() {
 	}
 	if open := inside && q.faultFreeSince != never && m.phase == history.PhaseChaos && m.operator.asked == nil && !m.mustResume(); open && !q.open {
 		q.open, q.acks, q.consumes, q.more = true, m.acks, m.consumes, m.longestExtension()
-		m.application.inWindow = m.application.effects
+		m.inWindow = m.service.State().Effects
 		m.record(history.Event{Ev: history.Phase, What: history.PhaseQuiet})
 	} else if !open && q.open {
 		m.closeWindow()
@@ -101,13 +101,13 @@ func (m *Machine) clientStarting() bool {
 // and a window that ends before the checker's bound is no evidence. The rest of the plan is
 // delayed equally.
 func (m *Machine) prolong(w faults.Window) {
-	q, floor, consuming := &m.quiet, m.plan.Phases.WarmUpAcks, !m.plan.Workload.ConsumeAfterChaos && !m.plan.Workload.Application.OwnInputs()
+	q, floor, consuming := &m.quiet, m.plan.Phases.WarmUpAcks, !m.plan.Workload.ConsumeAfterChaos && !m.serviceState.demands.OwnInputs
 	serves := m.acks-q.acks >= floor && (m.consumes-q.consumes >= floor || !consuming)
 	if q.realTime && m.plan.Phases.Silence == 0 {
 		recently := m.now - (w.To-w.From)/4
 		serves = serves && q.lastAck.at >= recently && (q.lastConsume.at >= recently || !consuming)
 	}
-	if q.open && !(serves && m.applicationWorksInWindow()) && q.more >= second {
+	if q.open && !(serves && m.serviceWorksInWindow()) && q.more >= second {
 		q.more -= second
 		m.chaosBegan = m.now + second - w.To
 	}
@@ -144,4 +144,9 @@ func (m *Machine) closeWindow() {
 		m.quiet.open = false
 		m.record(history.Event{Ev: history.Phase, What: history.PhaseQuietEnd})
 	}
+}
+
+// serviceWorksInWindow reports whether the service, if there is one, has had an effect in the open quiet window.
+func (m *Machine) serviceWorksInWindow() bool {
+	return !m.serviceState.demands.HasService || m.service.State().Effects > m.inWindow
 }

@@ -8,6 +8,7 @@ import (
 
 	"pestle/history"
 	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/trials"
 	"pestle/workload"
 )
@@ -77,7 +78,7 @@ func (d *dedupModel) instruct(s *serviceModel, c *trials.Command) {
 }
 
 func racing(only string) *scenarios.Standard {
-	return withParts(only, scenarios.StandardSteps, scenarios.StandardRaces)
+	return withParts(only, services.StandardSteps, services.StandardRaces)
 }
 
 func TestARaceShowsACheckThatIsNotAtomic(t *testing.T) {
@@ -105,7 +106,7 @@ func TestALoneInstanceGetsARaceAtARead(t *testing.T) {
 			steps: []string{"get", "store", "ack"}, tcp: true, instances: instances, clock: allSkipped,
 			calls: &callModel{timeout: second}, dedup: &dedupModel{},
 		}
-		s.run(t, withParts("", scenarios.StandardSteps, scenarios.StandardCalls, scenarios.StandardRaces))
+		s.run(t, withParts("", services.StandardSteps, services.StandardCalls, services.StandardRaces))
 		if got := slices.Contains(s.struck(), "race/get"); got != want {
 			t.Errorf("with %d instances, race/get ran: %t", instances, got)
 		}

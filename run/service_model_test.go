@@ -11,6 +11,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/trials"
 )
 
@@ -149,7 +150,7 @@ func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ..
 	plan.Phases.WarmUpWithin, plan.Phases.Recovery = minute, 4*second
 	plan.Workload.Application = &scenarios.Application{Command: []string{"service"}, Instances: max(s.instances, 1), Guarantee: history.EffectsAtLeastOnce}
 	if a := plan.Workload.Application; s.named {
-		a.Processes = []scenarios.Service{{Name: "other", Command: a.Command, Instances: 1}}
+		a.Processes = []services.Service{{Name: "other", Command: a.Command, Instances: 1}}
 	}
 	a := plan.Workload.Application
 	plan.Seed += s.seed
@@ -161,13 +162,13 @@ func (s *serviceModel) run(t *testing.T, standard *scenarios.Standard, listed ..
 	}
 	if s.queueStore != "" {
 		plan.Target = scenarios.Target{Kind: "none"}
-		a.Send = &scenarios.Send{Command: []string{"send"}}
-		a.Processes = []scenarios.Service{{Name: "queue", Store: true, Instances: 1, InMemory: s.queueStore == "memory"}}
+		a.Send = &services.Send{Command: []string{"send"}}
+		a.Processes = []services.Service{{Name: "queue", Store: true, Instances: 1, InMemory: s.queueStore == "memory"}}
 	}
 	s.t, s.m, s.settleAt = t, New(Config{Plan: plan, RealTime: true}), never
 	s.note(history.Event{What: history.NoteApplication, Text: a.Guarantee})
 	for _, class := range appnote.Classes() {
-		s.note(history.AppNote(appnote.Promised{Class: class, Promises: strings.Join(plan.PromisesFor(class), " ")}))
+		s.note(history.AppNote(appnote.Promised{Class: class, Promises: strings.Join(plan.Service().PromisesFor(class), " ")}))
 	}
 	for s.now = modelTick; !s.m.Over(); s.now += modelTick {
 		if s.now > 8*60*minute {
@@ -253,7 +254,7 @@ func (s *serviceModel) tick() {
 }
 
 func (s *serviceModel) noteWait() {
-	w := s.m.trials.runner.Wait()
+	w := s.m.Progress().Wait
 	isNew := w.For != "" && !slices.ContainsFunc(s.waits, func(o Wait) bool { return o.Began == w.Began })
 	if isNew {
 		s.waits = append(s.waits, w)
@@ -552,7 +553,7 @@ func (s *serviceModel) instruct(c *trials.Command) {
 			s.note(history.AppNote(appnote.Overdue{Input: id}))
 		}
 	case trials.WatchDeadLetters:
-		for _, in := range s.m.application.inputs.Awaited() {
+		for _, in := range s.m.Inputs().Awaited() {
 			if s.deadLetters {
 				s.note(history.AppNote(appnote.DeadLetter{Input: in.ID}))
 			}

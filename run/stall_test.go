@@ -10,7 +10,7 @@ import (
 // A negative duration would make the whole history unreadable.
 func TestAWaitWithinAStallIsRecordedAsZero(t *testing.T) {
 	m := booted(t, planOf())
-	world := trialWorld{m}
+	world := serviceRun{m}
 	began := world.Now()
 	var fx Effects
 	m.Step(2*second, Event{Kind: Stood, For: 2*second + millisecond}, &fx)

@@ -17,7 +17,7 @@ type lossSearch struct {
 }
 
 func newLossSearch(c Config) lossSearch {
-	return lossSearch{possible: c.RealTime && c.KeepsFinished && c.Plan.Workload.Application == nil}
+	return lossSearch{possible: c.RealTime && c.KeepsFinished && !c.Plan.Demands().HasService}
 }
 
 // awaitsLostMessages reports whether the drain has stalled, and the topic has lost messages. It then records

@@ -6,13 +6,18 @@ import (
 	"testing"
 
 	"pestle/scenarios"
+	"pestle/services"
 )
+
+func startNextProgram(m *Machine) (allReady bool) {
+	return m.service.Stages(nil).BeforeProducers[0].Done()
+}
 
 func TestServicesStartInOrderAndStoresStopLast(t *testing.T) {
 	m := New(Config{Plan: scenarios.Plan{Workload: scenarios.Workload{Application: &scenarios.Application{
-		Processes: []scenarios.Service{{Name: "api", Instances: 2}, {Name: "db", Instances: 1, Store: true}},
+		Processes: []services.Service{{Name: "api", Instances: 2}, {Name: "db", Instances: 1, Store: true}},
 	}}}})
-	next := func() { m.startNextService() }
+	next := func() { startNextProgram(m) }
 	for i, step := range []struct {
 		do   func()
 		want string
@@ -21,7 +26,7 @@ func TestServicesStartInOrderAndStoresStopLast(t *testing.T) {
 		{next, ""},
 		{func() { m.ready(m.process("application-db-1"), ""); next() }, "api-1 api-2"},
 		{func() { m.endAll(false) }, "api-1 api-2"},
-		{m.storesStage().enter, "db-1"},
+		{m.service.Stages(nil).BeforeShutdown[0].Enter, "db-1"},
 	} {
 		m.fx = &Effects{}
 		step.do()
@@ -38,16 +43,16 @@ func TestServicesStartInOrderAndStoresStopLast(t *testing.T) {
 }
 
 func TestIndependentServicesStartTogether(t *testing.T) {
-	services := []scenarios.Service{{Name: "api", Instances: 1}, {Name: "stock", Instances: 1}, {Name: "audit", Instances: 1}, {Name: "db", Instances: 1, Store: true}}
-	ownCheck := slices.Clone(services)
-	ownCheck[0].Ready = &scenarios.Readiness{Log: "migrated"}
-	for want, list := range map[string][]scenarios.Service{"db-1, stock-1 audit-1, api-1": services, "db-1, api-1, stock-1, audit-1": ownCheck} {
+	programs := []services.Service{{Name: "api", Instances: 1}, {Name: "stock", Instances: 1}, {Name: "audit", Instances: 1}, {Name: "db", Instances: 1, Store: true}}
+	ownCheck := slices.Clone(programs)
+	ownCheck[0].Ready = &services.Readiness{Log: "migrated"}
+	for want, list := range map[string][]services.Service{"db-1, stock-1 audit-1, api-1": programs, "db-1, api-1, stock-1, audit-1": ownCheck} {
 		m := New(Config{
 			Plan:        scenarios.Plan{Workload: scenarios.Workload{Application: &scenarios.Application{Processes: list}}},
 			StartsAfter: map[string][]string{"application-api-1": {"application-stock-1"}},
 		})
 		var waves []string
-		for m.fx = (&Effects{}); !m.startNextService(); m.fx = (&Effects{}) {
+		for m.fx = (&Effects{}); !startNextProgram(m); m.fx = (&Effects{}) {
 			var wave []string
 			for _, e := range m.fx.List {
 				if e.Kind == Start {

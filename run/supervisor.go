@@ -13,6 +13,7 @@ import (
 // process is the machine's view of one broker, producer or consumer.
 type process struct {
 	scenarios.Process
+	isInstance   bool  // the process belongs to the service under test
 	incarnations int   // number of times that the process was started
 	running      bool  // the process has not exited since its latest start
 	ready        bool  // the process has become ready since its latest start
@@ -46,14 +47,15 @@ type process struct {
 	staleUntil   int64 // until when a start may fail because of a kill; see staleSession
 }
 
-func (p *process) isSpareInstance() bool { return p.Spare && p.Role == faults.Application }
+// isUsers reports whether the process is a program of the user's, whose exit is no failure of the run.
+func (p *process) isUsers() bool { return p.isInstance || p.Role == faults.Service }
 
 func newProcesses(plan scenarios.Plan) []*process {
 	var list []*process
 	for _, p := range scenarios.Cast(plan) {
 		initial := p.Role == faults.Broker && !p.Spare
 		list = append(list, &process{
-			Process: p, restartAt: never,
+			Process: p, isInstance: p.Role == faults.Application, restartAt: never,
 			member: initial, voter: initial, program: firstRelease(plan.Target), diskDamaged: plan.Target.Disk == target.DiskLying,
 		})
 	}
@@ -196,11 +198,11 @@ func (m *Machine) exited(p *process, how End, words string) {
 	if asAsked && how == Killed {
 		m.noteKill(p)
 	}
-	if p.isSpareInstance() { // it may be unable to run beside the others
+	if p.Spare && p.isInstance { // it may be unable to run beside the others
 		p.retired = true
-	} else if p.Role == faults.Application || p.Role == faults.Service {
-		if unasked && p.Role == faults.Application {
-			m.instanceExited(p, words)
+	} else if p.isUsers() {
+		if unasked && p.isInstance {
+			m.service.Exited(p.Name, words)
 		}
 		p.failures = 0
 	} else if !asAsked {
@@ -273,7 +275,7 @@ func (m *Machine) supervise(p *process) {
 	}
 	switch {
 	case !p.running:
-		deferred := p.Role == faults.Application && m.trials.runner.DefersRestarts()
+		deferred := p.isInstance && m.service.State().DefersRestarts
 		if p.restartAt != never && !deferred && m.reached(p.restartAt) {
 			m.start(p)
 		}
@@ -281,9 +283,9 @@ func (m *Machine) supervise(p *process) {
 		if !m.timedOut(p.since, stopWithin) {
 			return
 		}
-		switch p.Role {
-		case faults.Application, faults.Service: // it is killed, as a supervisor would do
-		case faults.Broker:
+		switch {
+		case p.isUsers(): // it is killed, as a supervisor would do
+		case p.Role == faults.Broker:
 			m.stopTimedOut(p)
 		default:
 			m.fail(p.Name + " did not shut down in time when asked to stop")
@@ -300,8 +302,8 @@ func (m *Machine) supervise(p *process) {
 			return
 		}
 		m.giveUp(a, faults.ReasonNoEffect)
-	case !p.ready && p.Role == faults.Application && (p.incarnations > 1 || p.Spare): // the check of its recovery reports this
-	case !p.ready && p.Role == faults.Application && m.application.startsAfter != nil: // the host limits a first start, by the number of services
+	case !p.ready && p.isInstance && (p.incarnations > 1 || p.Spare): // the check of its recovery reports this
+	case !p.ready && p.isInstance && m.serviceState.hostLimits: // the host limits a first start, by the number of services
 	case p.Role == faults.Broker && p.awaitsHealedStart():
 		m.restartOnHealedDisk(p)
 	case !p.ready && !p.retired && m.startHasFailed(p):

@@ -7,11 +7,12 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/scenarios"
+	"pestle/services"
 )
 
 // standard returns the standard faults of a new plan, without the calls.
 func standard(only string) *scenarios.Standard {
-	return &scenarios.Standard{Hold: 6 * second, Outage: 10 * second, Only: only, Skip: []string{scenarios.StandardCalls}}
+	return &scenarios.Standard{Hold: 6 * second, Outage: 10 * second, Only: only, Skip: []string{services.StandardCalls}}
 }
 
 // firstFinding returns the headline of the application's first violation, or why it did not pass.
@@ -79,7 +80,7 @@ func TestStarvationExcusesAStallOnlyIfHardlyAnyTimeIsLeft(t *testing.T) {
 func TestCrashesFollowAnOutageThatNeededARestart(t *testing.T) {
 	s := serviceModel{steps: ackThenStore, givesUpAfter: 1}
 	plan := latest()
-	plan.Skip = []string{scenarios.StandardJoins}
+	plan.Skip = []string{services.StandardJoins}
 	var failed []string
 	for _, p := range s.run(t, plan).Properties {
 		if p.Status == checker.Fail {

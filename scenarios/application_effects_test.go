@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"pestle/history"
+	"pestle/services"
 )
 
 const withTwoEffects = `name: shop
@@ -38,24 +39,24 @@ func planWithTwoEffects(t *testing.T, settings ...string) Plan {
 
 func TestAStoredPlanKeepsAListOfEffects(t *testing.T) {
 	p := planWithTwoEffects(t)
-	want := []Effect{
+	want := []services.Effect{
 		{Name: "row", List: []string{"./list"}, Guarantee: history.EffectsExactlyOnce},
 		{Name: "event", Output: "bills", Guarantee: history.EffectsAtLeastOnce},
 	}
-	if diff := cmp.Diff(want, p.Effects()); diff != "" {
+	if diff := cmp.Diff(want, p.Service().Effects()); diff != "" {
 		t.Error(diff)
 	}
 	if got := p.Target.NamesOf("bills").Queue; got != "billed" {
 		t.Errorf("the events are read from the queue %q", got)
 	}
-	if !p.RepeatsCount() {
+	if !p.Service().RepeatsCount() {
 		t.Error("repeats do not count, although one effect is exactly-once")
 	}
 }
 
 func TestAnEffectHasTheApplicationsGuaranteeByDefault(t *testing.T) {
 	p := planWithTwoEffects(t, "application.guarantee=once-per-copy")
-	if got := p.Effects()[1].Guarantee; got != history.EffectsOncePerCopy {
+	if got := p.Service().Effects()[1].Guarantee; got != history.EffectsOncePerCopy {
 		t.Errorf("the guarantee is %s", got)
 	}
 }
@@ -99,7 +100,7 @@ func TestEachEffectOfAProjectIsListedInItsService(t *testing.T) {
 	if a.ListIn != "db" {
 		t.Errorf("application.prepare runs in %q", a.ListIn)
 	}
-	if !slices.ContainsFunc(a.Processes, func(s Service) bool { return s.Store && s.Compose == "cache" }) {
+	if !slices.ContainsFunc(a.Processes, func(s services.Service) bool { return s.Store && s.Compose == "cache" }) {
 		t.Errorf("the service of the last effect is no store: %+v", a.Processes)
 	}
 }

@@ -107,7 +107,7 @@ func TestPromisesByClassOfFault(t *testing.T) {
 	for class, want := range map[appnote.Class]string{
 		appnote.Crash: "", appnote.Deployment: "no-loss no-repeat recovery", appnote.Outage: "no-loss recovery", appnote.BadInput: "no-loss recovery",
 	} {
-		if got := strings.Join(p.PromisesFor(class), " "); got != want {
+		if got := strings.Join(p.Service().PromisesFor(class), " "); got != want {
 			t.Errorf("%s promises %q, want %q", class, got, want)
 		}
 	}

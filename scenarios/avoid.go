@@ -31,7 +31,7 @@ func avoidanceKeys() []form.Key {
 // withAvoidance validates the entries of avoidable, and returns the scenario with an omission for
 // each one that the key avoid selects.
 func (s Scenario) withAvoidance(root *form.Node) (Scenario, error) {
-	r, avoided := &systemReader{Values: s.file}, s.file.List(avoidKey, nil)
+	r, avoided := newReader(s.file), s.file.List(avoidKey, nil)
 	names, taken := []string{everyTrigger}, []string{string(faults.PowerLoss)}
 	for i := range r.Count(omitsKey) {
 		taken = append(taken, r.Text(form.Join(omitsKey, strconv.Itoa(i))+".name"))
@@ -41,7 +41,7 @@ func (s Scenario) withAvoidance(root *form.Node) (Scenario, error) {
 		at := form.Join(avoidableKey, strconv.Itoa(i))
 		name := r.Text(at + ".name")
 		if slices.Contains(names, name) || slices.Contains(taken, name) {
-			r.fail(at+".name", "is %s, which is reserved or already in use; choose another name", name)
+			r.Fail(at+".name", "is %s, which is reserved or already in use; choose another name", name)
 		}
 		names = append(names, name)
 		r.checkAvoidable(at, item.At("sets"))
@@ -50,31 +50,31 @@ func (s Scenario) withAvoidance(root *form.Node) (Scenario, error) {
 		}
 		for _, group := range r.List(at+".groups", nil) {
 			if !slices.Contains(s.groups(), group) {
-				r.fail(at+".groups", "include %q, but no entry of faults belongs to that group", group)
+				r.Fail(at+".groups", "include %q, but no entry of faults belongs to that group", group)
 			} else if slices.Contains(r.List("groups", nil), group) {
-				r.fail("groups", "include %s, which is left out to avoid %s; remove it, or change the key avoid", group, name)
+				r.Fail("groups", "include %s, which is left out to avoid %s; remove it, or change the key avoid", group, name)
 			}
 			s.avoidedGroups = append(s.avoidedGroups, group)
 		}
 		s.knownOmissions = append(s.knownOmissions, Omission{Name: name, Reason: r.Text(at + ".reason"), Switch: "run without the key " + avoidKey})
 	}
 	for _, name := range without(avoided, names...) {
-		r.fail(avoidKey, "names %q, which the scenario does not list as avoidable%s allowed: %s", name, form.OrSemicolon(form.DidYouMean(name, names)), strings.Join(names, ", "))
+		r.Fail(avoidKey, "names %q, which the scenario does not list as avoidable%s allowed: %s", name, form.OrSemicolon(form.DidYouMean(name, names)), strings.Join(names, ", "))
 	}
-	return s, r.err
+	return s, r.Err
 }
 
 // checkAvoidable checks that an entry of avoidable says how its trigger is avoided.
 func (r *systemReader) checkAvoidable(at string, sets *form.Node) {
 	changes, isMapping := sets.Entries()
 	if sets != nil && !isMapping {
-		r.fail(at+".sets", "must be a mapping of key paths to values")
+		r.Fail(at+".sets", "must be a mapping of key paths to values")
 	} else if len(changes)+len(r.List(at+".groups", nil))+len(r.List(at+"."+episodesKey, nil)) == 0 {
-		r.fail(at, "changes nothing; give it the key groups, episodes or sets")
+		r.Fail(at, "changes nothing; give it the key groups, episodes or sets")
 	}
 	for _, c := range changes {
 		if selectsOmissions(c.Name) {
-			r.fail(at+".sets", "cannot change %.64s; list the keys that take the trigger out", c.Name)
+			r.Fail(at+".sets", "cannot change %.64s; list the keys that take the trigger out", c.Name)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/internal/form"
+	"pestle/services"
 	"pestle/systems/target"
 )
 
@@ -44,7 +45,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 		s.Target.Kind, s.Target.Description = target.FilePrefix+system.Name, system
 		s.nodes = []int64{int64(system.Nodes[0])}
 	}
-	if own := applicationOf(v).properties(); own != nil {
+	if own := (Workload{Application: services.Read(v)}).demands().Properties; own != nil {
 		s.properties = distinct(slices.Concat(v.List("properties", nil), own))
 	}
 	s.Target.ExistingTopic = v.Text(existingTopicKey)
@@ -67,8 +68,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 		s.Target.Disk = disk
 	}
 	s.least, s.most = workloadOf(v, 0, atLeast), workloadOf(v, 0, atMost)
-	s.Target.Names, s.Target.Undeclared = literalNames(v, s.most.Application), s.most.Application.OwnInputs()
-	s.Target.Adopted = s.most.Application != nil && v.Text(declaredByKey) == declaredByService
+	s.bindDeclarations()
 	fill(v, "phases", 0, &s.phases, atLeast())
 	if !v.Has("phases.recovery") {
 		longest := 8 * second

@@ -93,5 +93,5 @@ func ParsePlan(data []byte) (Plan, error) {
 }
 
 func (p *Plan) markRedeclared() {
-	p.Target.Redeclared = p.Workload.Application != nil || p.Workload.Program != nil
+	p.Target.Redeclared = p.Workload.demands().HasService || p.Workload.Program != nil
 }

@@ -4,8 +4,6 @@ package scenarios
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"pestle/internal/form"
@@ -31,7 +29,6 @@ const (
 	clientKey        = "workload.client"
 	clientCommandKey = clientKey + ".command"
 
-	maxClientWords  = 256
 	maxClientValues = 256
 	// maxClientStart is less than the time that the harness gives a process to become ready.
 	maxClientStart = 100 * second
@@ -40,7 +37,7 @@ const (
 func clientProgramKeys() []form.Key {
 	const mapping = "a mapping of names to single values"
 	return []form.Key{
-		{Path: clientCommandKey, Shape: form.Command, Lo: 1, Hi: maxClientWords, Required: true, About: "Your client program and its arguments. No shell reads them. The program runs in the directory of the scenario file, or in the current directory if --set gives the command. Pestle replaces {here} with that directory, {role} with producer or consumer, and {release} with the directory of the target's installed release."},
+		{Path: clientCommandKey, Shape: form.Command, Lo: 1, Hi: form.MaxCommandWords, Required: true, About: "Your client program and its arguments. No shell reads them. The program runs in the directory of the scenario file, or in the current directory if --set gives the command. Pestle replaces {here} with that directory, {role} with producer or consumer, and {release} with the directory of the target's installed release."},
 		{Path: clientKey + ".env", Shape: form.Any, Form: mapping, About: "Variables that are added to the program's environment. The values can have the same placeholders as the command. They are stored in the plan, so leave secrets in your own environment, which the program inherits."},
 		{Path: clientKey + ".settings", Shape: form.Any, Form: mapping, About: "Values that the program gets as strings in its hello request, together with target.settings."},
 		{Path: clientKey + ".start_within", Shape: form.Duration, Lo: second, Hi: maxClientStart, Default: "1m", About: "The time that the program has to answer hello."},
@@ -53,33 +50,26 @@ func bindClientProgram(v form.Values, root *form.Node) (*ClientProgram, error) {
 	if v.Text(clientKey) != target.ByCommand {
 		return nil, nil
 	}
-	r, client := &systemReader{Values: v}, root.At("workload").At("client")
+	r, client := newReader(v), root.At("workload").At("client")
 	p := &ClientProgram{
 		Command: v.List(clientCommandKey, nil), StartWithin: v.Number(clientKey + ".start_within"),
-		Env: r.texts(clientKey+".env", client.At("env")), Settings: r.texts(clientKey+".settings", client.At("settings")),
+		Env: r.Mapping(clientKey+".env", client.At("env")), Settings: r.Mapping(clientKey+".settings", client.At("settings")),
 	}
 	if key, why := p.contradiction(); key != "" {
-		r.fail(form.Join(clientKey, key), "%s", why)
+		r.Fail(form.Join(clientKey, key), "%s", why)
 	}
-	return p, r.err
+	return p, r.Err
 }
 
 // contradiction returns the first invalid key of the program, and a clause that says why.
 func (p *ClientProgram) contradiction() (key, why string) {
-	switch {
-	case len(p.Command) == 0 || len(p.Command) > maxClientWords || slices.ContainsFunc(p.Command, func(word string) bool { return !form.ValidWord(word) }):
-		return "command", fmt.Sprintf("must have 1 to %d items of 1 to %d bytes", maxClientWords, form.MaxWord)
+	switch key, why := form.ProgramContradiction(p.Command, p.Env); {
+	case key != "":
+		return key, why
 	case p.StartWithin < second || p.StartWithin > maxClientStart:
 		return "start_within", "must be from 1s to " + form.FormatDuration(maxClientStart)
-	case len(p.Env) > maxClientValues:
-		return "env", fmt.Sprintf("has %d variables; at most %d are allowed", len(p.Env), maxClientValues)
 	case len(p.Settings) > maxClientValues:
 		return "settings", fmt.Sprintf("has %d values; at most %d are allowed", len(p.Settings), maxClientValues)
-	}
-	for _, name := range slices.Sorted(maps.Keys(p.Env)) {
-		if name == "" || strings.ContainsAny(name, "=\x00") || strings.Contains(p.Env[name], "\x00") {
-			return "env", fmt.Sprintf("has the variable %.64q; a name cannot contain =, and neither a name nor a value can contain a zero byte", name)
-		}
 	}
 	return "", ""
 }
@@ -108,10 +98,7 @@ func (p Plan) withoutClientDir() Plan {
 		program := *p.Workload.Program
 		program.Dir, p.Workload.Program = "", &program
 	}
-	if p.Workload.Application != nil {
-		application := *p.Workload.Application
-		application.Dir, p.Workload.Application = "", &application
-	}
+	p = p.WithService(p.service().WithoutDir())
 	if p.Compose != nil {
 		project := *p.Compose
 		project.Dir, p.Compose = "", &project

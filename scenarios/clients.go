@@ -11,8 +11,8 @@ import (
 
 // Channels lists the channels of the workload's topic, including the application's.
 func (w Workload) Channels() []string {
-	if w.Application != nil && !w.Application.OwnInputs() {
-		return append(w.channels(), w.Application.Channel)
+	if demands := w.demands(); demands.HasService && !demands.OwnInputs {
+		return append(w.channels(), demands.Channel)
 	}
 	return w.channels()
 }
@@ -29,7 +29,7 @@ func (w Workload) checkIdempotent(t Target) error {
 // preferIdempotence makes Pestle's own producers idempotent, if they retry and the target's
 // settings prefer and allow that.
 func (p *Plan) preferIdempotence() {
-	if w := &p.Workload; w.Client == "" && !w.Application.OwnInputs() && w.Tries > 1 && p.Target.PrefersIdempotence() && p.Target.RefusesIdempotence("") == "" {
+	if w := &p.Workload; w.Client == "" && !w.demands().OwnInputs && w.Tries > 1 && p.Target.PrefersIdempotence() && p.Target.RefusesIdempotence("") == "" {
 		w.Idempotent = true
 	}
 }
@@ -37,23 +37,29 @@ func (p *Plan) preferIdempotence() {
 // Client returns the configuration of the named producer or consumer, or an error if the
 // plan has no such client.
 func (p Plan) Client(name string) (workload.Config, error) {
-	w := p.Workload
+	w, demands := p.Workload, p.Demands()
 	for _, producer := range w.Producers {
 		if producer.Name == name {
 			config := workload.ProducerConfig{
 				ProducerPlan: producer, Topic: w.Topic, Channels: w.Channels(), MsgTimeout: w.MsgTimeout,
-				Tries: w.Tries, Backoff: w.Backoff, Timeout: w.Timeout,
-			}
-			if w.Application != nil {
-				config.Input, config.Caller = w.Application.Input, w.Application.OwnInputs()
+				Tries: w.Tries, Backoff: w.Backoff, Timeout: w.Timeout, Input: demands.Input, Caller: demands.OwnInputs,
 			}
 			return config, nil
 		}
 	}
 	for _, consumer := range w.Consumers {
 		if consumer.Name == name {
-			return workload.ConsumerConfig{ConsumerPlan: consumer, Topic: w.Topic, MsgTimeout: w.MsgTimeout, Once: w.AtMostOnce, SkipsMalformed: p.SendsMalformed()}, nil
+			return workload.ConsumerConfig{ConsumerPlan: consumer, Topic: w.Topic, MsgTimeout: w.MsgTimeout, Once: w.AtMostOnce, SkipsMalformed: demands.SendsMalformed}, nil
 		}
 	}
 	return nil, fmt.Errorf("plan: there is no producer or consumer %q", name)
+}
+
+// longestSend returns the time that the drain must allow for one message. An application's own
+// inputs may still be retried when the drain ends.
+func (w Workload) longestSend() int64 {
+	if w.demands().OwnInputs {
+		return w.Timeout
+	}
+	return maxSendTime(w.Tries, w.Timeout, w.Backoff)
 }

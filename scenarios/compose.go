@@ -13,6 +13,7 @@ import (
 	"pestle/faults"
 	"pestle/internal/form"
 	"pestle/internal/worlds"
+	"pestle/services"
 	"pestle/systems/target"
 )
 
@@ -81,55 +82,31 @@ func composeDefaults(phases *form.Node) string {
 	return "phases: {warm_up: {within: 90s}, chaos: 90s, quiet: {every: 46s, for: 44s}, recovery: 40s}"
 }
 
-func wordsKey(path, of, about string) form.Key {
-	return form.Key{Path: path, Shape: form.Any, Form: "a list of " + of, About: about}
-}
-
-func serviceKey(path, about string) form.Key {
-	return form.Key{Path: path, Shape: form.Text, Hi: 2 * maxName, About: about}
-}
-
 func composeKeys() []form.Key {
-	files := wordsKey("compose.files", "paths", "The Compose files, as for docker compose -f. They are required, except with target.image. Paths in this section start from the directory of the scenario file.")
+	files := form.WordsKey("compose.files", "paths", "The Compose files, as for docker compose -f. They are required, except with target.image. Paths in this section start from the directory of the scenario file.")
 	return []form.Key{
 		{Path: composeKey, Shape: form.Map, About: "A Compose project, of which each run starts a private copy in the docker world. target.running names its brokers. Any service is a fault's target or peer by its name, or as service:NAME if the name is also a role such as consumer."},
 		files,
-		wordsKey("compose.services", "services", "The services to start, with their dependencies and the services that other keys name. The default is all services of the active profiles."),
-		wordsKey("compose.without", "services", "Services that do not start, even if another one depends on them."),
-		wordsKey("compose.profiles", "profiles", "The profiles to activate."),
-		wordsKey("compose.env_files", "paths", "The files with the variables of the Compose files, in place of .env."),
+		form.WordsKey("compose.services", "services", "The services to start, with their dependencies and the services that other keys name. The default is all services of the active profiles."),
+		form.WordsKey("compose.without", "services", "Services that do not start, even if another one depends on them."),
+		form.WordsKey("compose.profiles", "profiles", "The profiles to activate."),
+		form.WordsKey("compose.env_files", "paths", "The files with the variables of the Compose files, in place of .env."),
 		{Path: "compose.env", Shape: form.Any, Form: "a mapping of names to single values", About: "Variables of the Compose files, which override your environment. They are stored in the plan, so leave secrets in your environment or in an env file."},
-		wordsKey("compose.allow", "permissions", "What the copy may do although it reaches beyond itself. With network, services reach other networks. With power-loss, a container with CAP_SYS_ADMIN attaches loop devices, so that volumes can lose power and brokers can get disk faults. That entry alone needs no project, and also serves an installed broker in the docker world. SERVICE.KEY, such as agent.privileged, keeps a key that gives access to the engine's machine. A path outside the repository is copied or, if it is a socket or a device, mounted."),
+		form.WordsKey("compose.allow", "permissions", "What the copy may do although it reaches beyond itself. With network, services reach other networks. With power-loss, a container with CAP_SYS_ADMIN attaches loop devices, so that volumes can lose power and brokers can get disk faults. That entry alone needs no project, and also serves an installed broker in the docker world. SERVICE.KEY, such as agent.privileged, keeps a key that gives access to the engine's machine. A path outside the repository is copied or, if it is a socket or a device, mounted."),
 		{Path: prepareKey, Shape: form.List, Lo: 1, Hi: mostPrepare, About: "Commands that set up the empty copy, such as a migration. They run in order, after the stores and brokers have started, and before application.prepare and the services that handle inputs. Each must succeed within three tries and five minutes."},
 		{Path: prepareKey + "[].service", Shape: form.Text, Hi: 2 * maxName, Required: true, About: "The service in whose container the command runs. If that is not running by then, the command gets a further container with the same image, variables and volumes."},
-		{Path: prepareKey + "[].command", Shape: form.Command, Lo: 1, Hi: maxClientWords, Required: true, About: "The command. As with docker compose exec, neither a shell nor the image's entry point reads it. It is stored in the plan."},
+		{Path: prepareKey + "[].command", Shape: form.Command, Lo: 1, Hi: form.MaxCommandWords, Required: true, About: "The command. As with docker compose exec, neither a shell nor the image's entry point reads it. It is stored in the plan."},
 		{Path: "compose.data", Shape: form.Any, Form: "a mapping of services to paths", About: "The directory in which a service keeps its data, if that is not on a volume. A power loss needs it."},
 		{Path: "compose.binds", Shape: form.Any, Form: "a mapping of paths to copy or empty", About: "Whether the copy of a bound directory starts with its files or empty. By default, a directory that holds the data of a broker or a database starts empty."},
 		{Path: "compose.max_copy", Shape: form.Sizes, Lo: 1, Hi: 64 << 30, Default: "512MiB", About: "The most that a run copies from bound files and directories."},
 	}
 }
 
-// names reads a list of single values, or one such value.
-func (r *systemReader) names(path string, n *form.Node) (list []string) {
-	items, isList := n.Items()
-	if !isList && n != nil {
-		items = []*form.Node{n}
-	}
-	for _, item := range items {
-		word := r.text(path, item)
-		if word == "" || slices.Contains(list, word) {
-			r.fail(path, "has an empty or repeated entry; remove it")
-		}
-		list = append(list, word)
-	}
-	return list
-}
-
 // withCompose completes a scenario with its project, whose paths start from dir.
 func (s Scenario) withCompose(dir string, root *form.Node) (Scenario, error) {
-	r, n := &systemReader{Values: s.file}, root.At(composeKey)
-	words := func(key string) []string { return r.names(form.Join(composeKey, key), n.At(key)) }
-	texts := func(key string) map[string]string { return r.texts(form.Join(composeKey, key), n.At(key)) }
+	r, n := newReader(s.file), root.At(composeKey)
+	words := func(key string) []string { return r.Names(form.Join(composeKey, key), n.At(key)) }
+	texts := func(key string) map[string]string { return r.Mapping(form.Join(composeKey, key), n.At(key)) }
 	s.compose = &Compose{
 		Dir: dir, Files: words("files"), Profiles: words("profiles"), EnvFiles: words("env_files"), Env: texts("env"),
 		Services: words("services"), Without: words("without"), Allow: words("allow"), Data: texts("data"), Binds: texts("binds"),
@@ -146,7 +123,7 @@ func (s Scenario) withCompose(dir string, root *form.Node) (Scenario, error) {
 			s.faults[i].target, s.faults[i].peer = s.resolveService(f.target), s.resolveService(f.peer)
 		}
 	}
-	return s.withWorlds(), r.err // compose.allow may have permitted a fault
+	return s.withWorlds(), r.Err // compose.allow may have permitted a fault
 }
 
 // resolveService translates a fault's target that names a service. A word without another meaning
@@ -160,29 +137,18 @@ func (s Scenario) resolveService(word string) string {
 	if i := slices.IndexFunc(brokers, func(n target.Node) bool { return n.Service == name }); i >= 0 {
 		return BrokerName(i + 1)
 	}
-	for _, p := range s.most.Application.Services() {
+	for _, p := range s.most.demands().Programs {
 		if p.Compose == name {
 			return p.Name
 		}
 	}
-	known := len(s.candidates(word)) > 0 || faults.IsSelector(word) || slices.Contains(reservedNames(), word)
-	if !marked && known && !slices.Contains(s.compose.Services, name) || !validService(name) {
+	known := len(s.candidates(word)) > 0 || faults.IsSelector(word) || slices.Contains(services.ReservedNames(), word)
+	if !marked && known && !slices.Contains(s.compose.Services, name) || !form.ValidService(name) {
 		return word
 	}
 	s.compose.Others = distinct(append(s.compose.Others, name))
-	return ServiceProcess(name)
+	return faults.ServiceProcess(name)
 }
-
-// validService reports whether Compose accepts the name of a service.
-func validService(name string) bool {
-	return name != "" && name[0] != '-' && !strings.ContainsFunc(strings.ToLower(name), func(r rune) bool {
-		return (r < 'a' || r > 'z') && (r < '0' || r > '9') && !strings.ContainsRune("._-", r)
-	})
-}
-
-// ServiceProcess returns the name, in a run, of a service that is neither a broker nor part of the
-// application.
-func ServiceProcess(service string) string { return string(faults.Service) + "-" + service }
 
 // Allows reports whether compose.allow has an entry. c may be nil.
 func (c *Compose) Allows(entry string) bool { return c != nil && slices.Contains(c.Allow, entry) }
@@ -210,7 +176,7 @@ func (p Plan) FailsContainerDisks() bool {
 func (c *Compose) processes() (names []string) {
 	if c != nil {
 		for _, service := range c.Others {
-			names = append(names, ServiceProcess(service))
+			names = append(names, faults.ServiceProcess(service))
 		}
 	}
 	return names
@@ -222,35 +188,29 @@ func (p Plan) ServiceOf(process Process) string {
 	case p.Compose == nil:
 	case process.Role == faults.Broker:
 		return p.Target.Running[process.Number-1].Service
-	case process.Role == faults.Application:
-		return p.Workload.Application.Service(process.Service).Compose
 	case process.Role == faults.Service:
-		return strings.TrimPrefix(process.Name, ServiceProcess(""))
+		return strings.TrimPrefix(process.Name, faults.ServiceProcess(""))
+	default:
+		return p.Demands().ProgramOf(process).Compose
 	}
 	return ""
 }
 
 // contradiction returns the first key that does not suit the presence or absence of a project, and
-// a clause that says why. c and a may be nil.
-func (c *Compose) contradiction(t Target, a *Application) (key, why string) {
+// a clause that says why. c may be nil.
+func (c *Compose) contradiction(t Target) (key, why string) {
 	var brokers []string
 	for i, n := range t.Running {
 		switch at := "target.running." + strconv.Itoa(i); {
 		case c == nil && n.Service != "":
 			return at + ".service", "needs a project; add compose.files"
 		case c == nil:
-		case !validService(n.Service) || slices.Contains(brokers, n.Service):
+		case !form.ValidService(n.Service) || slices.Contains(brokers, n.Service):
 			return at + ".service", "must name the service that runs this broker, and no other broker"
 		case len(slices.Concat(n.Start, n.Kill, n.Stop, n.Pause, n.Resume)) > 0:
 			return at, "has commands, but Pestle controls the services of a Compose project itself; remove them"
 		}
 		brokers = append(brokers, n.Service)
-	}
-	if key, why := a.outsideContradiction(c); key != "" {
-		return key, why
-	}
-	if key, why := a.projectContradiction(c != nil, brokers); key != "" {
-		return form.Join(applicationKey, key), why
 	}
 	switch {
 	case c == nil:
@@ -261,9 +221,9 @@ func (c *Compose) contradiction(t Target, a *Application) (key, why string) {
 		return "compose.files", "is missing or empty; list the Compose files"
 	case len(brokers) == 0 && !t.Absent():
 		return "target.running", "is missing; list the project's brokers, such as [{service: queue, address: \"queue:5672\"}], or let pestle init --compose find them; for a queue that Pestle does not know, write target: none"
-	case slices.ContainsFunc(c.Others, func(name string) bool { return !validService(name) }):
+	case slices.ContainsFunc(c.Others, func(name string) bool { return !form.ValidService(name) }):
 		return "faults", "name an invalid service"
-	case slices.ContainsFunc(c.Prepare, func(p ServiceCommand) bool { return !validService(p.Service) || len(p.Command) == 0 }):
+	case slices.ContainsFunc(c.Prepare, func(p ServiceCommand) bool { return !form.ValidService(p.Service) || len(p.Command) == 0 }):
 		return prepareKey, "needs a valid service and a command in each entry"
 	}
 	for _, path := range slices.Sorted(maps.Keys(c.Binds)) {
@@ -288,7 +248,7 @@ func (s Scenario) checkCompose() error {
 			return s.contradiction(key, "cannot be used with target.image; remove one of them")
 		}
 	}
-	if key, why := s.compose.contradiction(s.Target, s.most.Application); key != "" {
+	if key, why := s.compose.contradiction(s.Target); key != "" {
 		return s.contradiction(key, "%s", why)
 	}
 	for _, f := range s.faults {
@@ -300,7 +260,7 @@ func (s Scenario) checkCompose() error {
 }
 
 func (p Plan) validateCompose() error {
-	if key, why := p.Compose.contradiction(p.Target, p.Workload.Application); key != "" {
+	if key, why := p.Compose.contradiction(p.Target); key != "" {
 		return errors.New(key + " " + why)
 	}
 	return nil

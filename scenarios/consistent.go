@@ -16,11 +16,9 @@ import (
 // valid on their own.
 func (s Scenario) checkConsistency() error {
 	return firstError(
-		s.checkAbsentTarget(),
 		s.checkCompose(),
 		s.checkTarget(),
-		s.checkApplication(),
-		s.checkStandard(),
+		s.checkService(),
 		s.checkFiles(),
 		s.checkWorkload(),
 		s.checkEpisodes(),

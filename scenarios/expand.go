@@ -10,6 +10,7 @@ import (
 	"pestle/faults"
 	"pestle/history/random"
 	"pestle/internal/form"
+	"pestle/services"
 )
 
 // Expand makes every random choice of a run and returns the plan. The same scenario and
@@ -84,14 +85,12 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	s.adaptToProcesses(seed, &p)
 	p.Workload.Program, p.Omitted = s.program, append(p.Omitted, s.clientOmissions()...)
 	p.Omitted = append(p.Omitted, s.filePointOmissions()...)
-	p.Workload.Application = s.most.Application
 	if err := s.addTopics(&p); err != nil {
 		return Plan{}, err
 	}
-	s.addStandard(&p)
+	s.addService(&p)
 	s.addFiles(&p)
 	s.addReplicaRead(&p)
-	p.Omissions = append(slices.Clip(p.Omissions), p.Workload.Application.relaxedPromises()...)
 	if err := p.Supported(); err != nil {
 		return Plan{}, fmt.Errorf("%s: seed %d: %w", s.file.Where[""], seed, err)
 	}
@@ -106,7 +105,7 @@ func workloadOf(v form.Values, seed uint64, choose func(of ...string) chooser) W
 		AtMostOnce:        v.Text("workload.delivery") == "at-most-once",
 		Idempotent:        v.Text("workload.delivery") == "idempotent",
 		ConsumeAfterChaos: v.Text("workload.consume") == "after-chaos",
-		Application:       applicationOf(v),
+		Application:       services.Read(v),
 		Values:            valuesOf(v, choose("values")),
 	}
 	if client := v.Text("workload.client"); client != ownClient {
@@ -116,11 +115,12 @@ func workloadOf(v form.Values, seed uint64, choose func(of ...string) chooser) W
 		w.Discovery = discovery
 	}
 	fill(v, "workload", 0, &w, choose("workload"))
+	ownInputs := w.demands().OwnInputs
 	switch {
 	case v.Has("workload.send.tries"):
 	case w.AtMostOnce:
 		w.Tries = 1
-	case w.Application.OwnInputs():
+	case ownInputs:
 		w.Tries = maxTries
 	default:
 		w.Tries = 4
@@ -134,7 +134,7 @@ func workloadOf(v form.Values, seed uint64, choose func(of ...string) chooser) W
 		}
 		w.Producers = append(w.Producers, p)
 	}
-	if w.Application.OwnInputs() {
+	if ownInputs {
 		if !v.Has("workload.send.timeout") {
 			w.Timeout = callerTimeout
 		}

@@ -77,7 +77,7 @@ func (s Scenario) checkFiles() error {
 
 func whyNoSweep(t Target, w Workload) string {
 	switch {
-	case w.Application != nil || t.Absent():
+	case w.demands().HasService || t.Absent():
 		return "tests a broker; for an application, use faults: standard"
 	case t.Existing() || t.InProject():
 		return "needs a broker that Pestle starts as a process of this machine"

@@ -60,7 +60,7 @@ type limiter func(why string, hazards ...string)
 
 // testsBroker reports whether a run judges its broker, and not an application of the user's.
 func testsBroker(t Target, w Workload) bool {
-	return !t.Absent() && (w.Application == nil || w.Application.Builtin != "")
+	return !t.Absent() && !w.demands().IsUsers
 }
 
 // isIndependent reports whether the system's brokers never connect to each other.

@@ -9,6 +9,7 @@ import (
 	"pestle/faults"
 	"pestle/internal/form"
 	"pestle/internal/worlds"
+	"pestle/services"
 	"pestle/systems/target"
 )
 
@@ -20,8 +21,7 @@ func keys() form.Table {
 	all = append(all, valueKeys()...)
 	all = append(all, topicKeys()...)
 	all = append(all, clientProgramKeys()...)
-	all = append(all, applicationKeys()...)
-	all = append(all, standardKeys()...)
+	all = append(all, services.Keys()...)
 	all = append(all, filesKeys()...)
 	all = append(all, phaseKeys()...)
 	all = append(all, featureKeys()...)
@@ -89,7 +89,7 @@ func targetKeys() []form.Key {
 		{Path: "target.level", Shape: form.Number, Lo: 1, Hi: target.MaxLevel, About: "The feature level at which the cluster starts. The default is the highest. The level is raised by a fault that sets then: finalize, and by a fault that adds a broker. It applies only to target.kind: pestle."},
 		{Path: "target.tls", Shape: form.Choice, Choices: []string{"off", "on"}, Default: "off", About: "Whether every link uses mutual TLS: between brokers, from NSQ clients and for HTTP. The run creates its own certificates. It applies only to target.kind: pestle, and requires --world process."},
 		{Path: "target.running", Shape: form.List, Lo: 1, Hi: target.MaxRunning, About: "The brokers of an existing cluster, which requires --world process, or of the Compose project. The first is broker-1."},
-		serviceKey("target.running[].service", "The service of the Compose project that runs this broker. Its address is then the one that the other services use."),
+		form.ServiceKey("target.running[].service", "The service of the Compose project that runs this broker. Its address is then the one that the other services use."),
 		{Path: "target.running[].address", Shape: form.Address, Required: true, About: "The host:port that clients connect to, exactly as the cluster advertises it."},
 		{Path: "target.running[].http", Shape: form.Address, About: "The host:port of the broker's HTTP administration interface, for systems that have one."},
 		command("start", "starts the broker after a kill or stop, and is harmless if the broker is already running"),
@@ -161,7 +161,7 @@ func clients() []string {
 func workloadKeys() []form.Key {
 	return []form.Key{
 		{Path: "workload", Shape: form.Map, About: "The producers and consumers, and what they do."},
-		{Path: "workload.topic", Shape: form.Text, Hi: maxLiteralName, Default: "orders", About: "The topic that all messages are published to: 1 to 64 letters, digits, dots, - and _. With an application, it can be as long as the system allows, and with Redis and RabbitMQ it can also have characters such as : and /."},
+		{Path: "workload.topic", Shape: form.Text, Hi: services.MaxLiteralName, Default: "orders", About: "The topic that all messages are published to: 1 to 64 letters, digits, dots, - and _. With an application, it can be as long as the system allows, and with Redis and RabbitMQ it can also have characters such as : and /."},
 		{Path: "workload.delivery", Shape: form.Choice, Choices: []string{"at-least-once", "at-most-once", "idempotent"}, Default: "at-least-once", About: "The delivery guarantee to test. With at-most-once, producers never resend a message, and consumers of a log commit each message before they process it. With idempotent, the client sends each message's ID as its idempotency key, and no retry may store a second copy; that needs a client that supports such keys, or Kafka, whose producers then use sequence numbers."},
 		{Path: "workload.consume", Shape: form.Choice, Choices: []string{"always", "after-chaos"}, Default: "always", About: "When the consumers run. With after-chaos, the channel is created and its consumers start in the drain phase, so no message is in flight while faults are active."},
 		{Path: "workload.discovery", Shape: form.Choice, Choices: []string{noDiscovery, target.BuiltInDiscovery, target.LookupdDiscovery}, Default: noDiscovery, About: "How consumers find the brokers. With none, they are given every address. With built-in, they ask Pestle's brokers. With lookupd, they ask a daemon that the run starts: pestle lookupd, or nsqlookupd for the target nsq. Discovery needs --world process, and enables the properties join and directory-truth."},
@@ -234,7 +234,7 @@ func faultKeys() []form.Key {
 		points = append(points, p.Name)
 	}
 	all := []form.Key{
-		{Path: "faults", Shape: form.List, Hi: maxFaultLines, Choices: []string{hazardsWord, standardKey, filesKey}, About: "The faults to inject. Each entry of this list, called a fault line, gets its random values independently of the others. Without this key, brokers are paused and killed, and consumers or the application are killed. Write hazards for the faults that test every hazard of a broker, [] for no faults, or files for a fault at every file operation of one broker. With an application, write standard for outages and a fault at each of its steps."},
+		{Path: "faults", Shape: form.List, Hi: maxFaultLines, Choices: []string{hazardsWord, services.FaultsWord, filesKey}, About: "The faults to inject. Each entry of this list, called a fault line, gets its random values independently of the others. Without this key, brokers are paused and killed, and consumers or the application are killed. Write hazards for the faults that test every hazard of a broker, [] for no faults, or files for a fault at every file operation of one broker. With an application, write standard for outages and a fault at each of its steps."},
 		{Path: "faults[].name", Shape: form.Slug, About: "A name for this entry of the faults list, which another entry can refer to in after.fault. In the path of a --set flag, it can replace the entry's index."},
 		{Path: "faults[].group", Shape: form.Slug, About: "The fault group that this entry belongs to; see few.groups. A group runs after the faults that have no group, and extends the chaos phase. Its entries run in the order of the file, each once the previous one has ended and all brokers are ready. A quiet window follows if a progress property is required. An entry that sets after.fault belongs to the group of its trigger."},
 		{Path: "faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "The kind of fault."},

@@ -18,6 +18,7 @@ import (
 	"pestle/internal/rundir"
 	"pestle/internal/secret"
 	"pestle/internal/textfile"
+	"pestle/services"
 	"pestle/systems/target"
 )
 
@@ -293,9 +294,7 @@ func (s Scenario) withPrograms(file string, root *form.Node) (Scenario, error) {
 	if err != nil {
 		return s, fmt.Errorf("find the directory of the scenario: %w", err)
 	}
-	if a := s.most.Application; a != nil && a.Builtin == "" {
-		s, err = s.withApplicationFiles(dir, root)
-	}
+	s, err = s.withServiceFiles(dir, root)
 	if err != nil || !hasProject(root) {
 		return s, err
 	}
@@ -361,11 +360,8 @@ func addDefaults(root *form.Node) error {
 	if root.At("workload").At("consume").Says("after-chaos") {
 		rest = defaultChannels + defaultFaults + defaultBrokerKills
 	}
-	if root.At(applicationKey) != nil {
-		rest = defaultChannels + defaultApplicationFaults
-	}
-	if root.At(applicationKey) != nil && !root.At("target").Says(target.None) {
-		rest += defaultBrokerOutages
+	if own := services.DefaultFaults(root, !root.At("target").Says(target.None)); own != "" {
+		rest = defaultChannels + own
 	}
 	if !hasProject(root) && root.At("target").At("running") != nil {
 		rest += defaultProxyFaults
@@ -382,14 +378,14 @@ func addLateDefaults(root *form.Node) (err error) {
 	if root.At("faults").Says(hazardsWord) {
 		err = complete(root, "phases: {chaos: "+hazardsChaos+"}")
 	}
-	if hasProject(root) && root.At("application") != nil {
+	if hasProject(root) && root.At(services.Key) != nil {
 		err = firstError(err, complete(root, projectWarmUp))
 	}
 	if hasProject(root) {
 		err = firstError(err, complete(root, phases))
 	}
-	if root.At("faults").Says(standardKey) {
-		err = firstError(err, complete(root, standardDefaults))
+	if pace := services.DefaultPace(root); pace != "" {
+		err = firstError(err, complete(root, pace))
 	}
 	if root.At("faults").Says(filesKey) {
 		err = firstError(err, complete(root, filesDefaults))

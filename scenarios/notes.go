@@ -72,7 +72,7 @@ func (s Scenario) defaultFaultsNote() []string {
 			continue
 		}
 		one := "a " + f.target
-		if f.target == anyInstance {
+		if f.target == string(faults.Application) {
 			one = "an instance of the application"
 		}
 		line := fmt.Sprintf("  %s %s, up to %s", f.kind, one, counted(f.times.Hi, "time"))

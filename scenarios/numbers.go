@@ -6,8 +6,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"pestle/internal/form"
 	"strings"
+
+	"pestle/internal/form"
 )
 
 // This file copies a scenario's numbers into the plan, and checks a plan's numbers against

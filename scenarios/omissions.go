@@ -128,7 +128,7 @@ func selectsOmissions(path string) bool {
 
 // bindOmissions returns the entries of omits that the key restore does not put back.
 func bindOmissions(v form.Values, root *form.Node) (left []Omission, err error) {
-	r, restored := &systemReader{Values: v}, v.List(restoreKey, nil)
+	r, restored := newReader(v), v.List(restoreKey, nil)
 	names := []string{everyTrigger}
 	items, _ := root.At(omitsKey).Items()
 	for i, item := range items {
@@ -136,16 +136,16 @@ func bindOmissions(v form.Values, root *form.Node) (left []Omission, err error) 
 		o := Omission{Name: v.Text(at + ".name"), Reason: v.Text(at + ".reason")}
 		o.Switch = "--set " + restoreKey + "=" + o.Name
 		if slices.Contains(names, o.Name) {
-			r.fail(at+".name", "is %s, which is reserved or already in use; choose another name", o.Name)
+			r.Fail(at+".name", "is %s, which is reserved or already in use; choose another name", o.Name)
 		}
 		names = append(names, o.Name)
-		changes := r.texts(at+".restores", item.At("restores"))
+		changes := r.Mapping(at+".restores", item.At("restores"))
 		if len(changes)+len(r.List(at+"."+episodesKey, nil)) == 0 {
-			r.fail(at+".restores", "is empty; list the keys that put the trigger back, or name the omitted parts under episodes")
+			r.Fail(at+".restores", "is empty; list the keys that put the trigger back, or name the omitted parts under episodes")
 		}
 		for _, path := range slices.Sorted(maps.Keys(changes)) {
 			if selectsOmissions(path) {
-				r.fail(at+".restores", "cannot change %.64s; list the keys that put the trigger back", path)
+				r.Fail(at+".restores", "cannot change %.64s; list the keys that put the trigger back", path)
 			}
 			o.Restores = append(o.Restores, path+"="+changes[path])
 		}
@@ -155,10 +155,10 @@ func bindOmissions(v form.Values, root *form.Node) (left []Omission, err error) 
 	}
 	for _, name := range restored {
 		if !slices.Contains(names, name) {
-			r.fail(restoreKey, "names %q, which the scenario does not omit%s allowed: %s", name, form.OrSemicolon(form.DidYouMean(name, names)), strings.Join(names, ", "))
+			r.Fail(restoreKey, "names %q, which the scenario does not omit%s allowed: %s", name, form.OrSemicolon(form.DidYouMean(name, names)), strings.Join(names, ", "))
 		}
 	}
-	return left, r.err
+	return left, r.Err
 }
 
 // withFallbacks returns the scenario with kills in place of the power losses that allow it, and

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pestle/internal/form"
+	"pestle/services"
 )
 
 // Scenario is a validated scenario file with its defaults filled in. Expand draws values
@@ -46,9 +47,9 @@ type Scenario struct {
 type faultMode string
 
 const (
-	hazardFaults   faultMode = hazardsWord // the seed draws episodes that test every hazard
-	standardFaults faultMode = standardKey // the run learns the faults from the steps of a service
-	fileFaults     faultMode = filesKey    // each seed fails one of a broker's file operations
+	hazardFaults   faultMode = hazardsWord         // the seed draws episodes that test every hazard
+	standardFaults faultMode = services.FaultsWord // the run learns the faults from the steps of a service
+	fileFaults     faultMode = filesKey            // each seed fails one of a broker's file operations
 )
 
 // faultLine is one item of a scenario's faults list.
@@ -113,7 +114,10 @@ func (w Workload) processes() []string {
 	for _, c := range w.Consumers {
 		names = append(names, c.Name)
 	}
-	return append(names, w.Application.instances()...)
+	for _, p := range (Plan{Workload: w}).service().Instances() {
+		names = append(names, p.Name)
+	}
+	return names
 }
 
 // channels lists the names of the channels.

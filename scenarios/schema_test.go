@@ -5,11 +5,12 @@ import (
 	"encoding/json"
 	"flag"
 	"os"
-	"pestle/internal/form"
-	"pestle/internal/form/formtest"
 	"regexp"
 	"strings"
 	"testing"
+
+	"pestle/internal/form"
+	"pestle/internal/form/formtest"
 )
 
 // update regenerates schema.json and the documentation from the key table:

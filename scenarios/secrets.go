@@ -157,7 +157,7 @@ func (p Plan) KnownSecrets() []secret.Known {
 		finder.Add(secret.Known{Before: name, Value: revealed.Secrets[name]})
 	}
 	auth := cmp.Or(p.Target.Auth, new(target.Auth))
-	for _, name := range append(auth.Variables(), p.Workload.Application.RequestVariables()...) {
+	for _, name := range append(auth.Variables(), p.RequestVariables()...) {
 		finder.Add(secret.Known{Before: name, Value: os.Getenv(name)})
 	}
 	for _, file := range []string{auth.PasswordFile, auth.TokenFile, auth.CredentialsFile, auth.Key} {
@@ -200,13 +200,12 @@ func (p Plan) PublicText() string {
 	return strings.Join(texts, " ")
 }
 
-// RequestVariables lists the variables of the inputs and of the requests before them. a may be nil.
-func (a *Application) RequestVariables() []string {
-	names := a.HeaderVariables()
-	if a.OwnInputs() && a.Send.HTTP != nil {
-		for _, command := range a.Send.HTTP.Before {
-			names = append(names, curl.Variables(command)...)
-		}
+// RequestVariables lists the environment variables that the requests to a service use. It is for Pestle's own packages.
+func (p Plan) RequestVariables() []string {
+	demands := p.Demands()
+	names := demands.Variables
+	for _, command := range demands.Requests {
+		names = append(names, curl.Variables(command)...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

@@ -21,7 +21,7 @@ func TestStandardPlanSurvivesItsFileAndNamesWhatItSkips(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := ParsePlan(whole.WithOnlyTrial("kill/x").Canonical())
+	p, err := ParsePlan(whole.WithService(whole.Service().WithOnlyTrial("kill/x")).Canonical())
 	if err != nil {
 		t.Fatal(err)
 	}

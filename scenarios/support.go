@@ -62,7 +62,7 @@ func (s Scenario) workloadSupported() error {
 	}
 	for _, path := range slices.Sorted(maps.Keys(s.file.Where)) {
 		needs := target.Needs(form.Pattern(path))
-		if len(needs) == 0 || s.switchedOff(path) || s.beyondClientProgram(path) || path == "workload.msg_timeout" && s.most.Application != nil {
+		if len(needs) == 0 || s.switchedOff(path) || s.beyondClientProgram(path) || path == "workload.msg_timeout" && s.most.demands().HasService {
 			continue
 		}
 		if r, refused := s.refuses(needs...); refused {
@@ -168,7 +168,7 @@ func selectorNeed(word string) (c target.Capability, selects bool) {
 // isBroker reports whether a fault target refers to one or more brokers.
 func isBroker(word string) bool {
 	role, _ := faults.TargetRole(word)
-	return role == faults.Broker || word == anyBroker || slices.Contains(clusterWords(), word)
+	return role == faults.Broker || word == anyBroker || slices.Contains(faults.ClusterWords(), word)
 }
 
 // needs lists the capabilities that the scenario's fault entry requires of target t.

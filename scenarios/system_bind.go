@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"pestle/internal/form"
 	"pestle/systems/target"
@@ -33,36 +32,36 @@ func bindSystem(root *form.Node, dir string) (*target.Description, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &systemReader{Values: v}
+	r := newReader(v)
 	promises, peers := root.At("promises"), root.At("peers")
 	d := &target.Description{
 		Name: v.Text("name"), About: v.Text("about"), Dir: dir, Nodes: []int{1},
-		Start: r.command("start", root.At("start")), Client: r.command("client", root.At("client")), Prepare: r.command("prepare", root.At("prepare")),
-		Env: r.texts("env", root.At("env")), Files: r.texts("files", root.At("files")),
-		Peers:       target.PeerList{Each: []string{"{peer}"}, Separator: ",", Self: r.flag("peers.self", peers.At("self"))},
+		Start: r.Command("start", root.At("start")), Client: r.Command("client", root.At("client")), Prepare: r.Command("prepare", root.At("prepare")),
+		Env: r.Mapping("env", root.At("env")), Files: r.Mapping("files", root.At("files")),
+		Peers:       target.PeerList{Each: []string{"{peer}"}, Separator: ",", Self: r.Flag("peers.self", peers.At("self"))},
 		StartWithin: v.Number("start_within"),
 		StopCodes:   r.codes("stop_codes", root.At("stop_codes")),
 		Promises: target.DescribedPromises{
 			Order:             v.Text("promises.order"),
-			Available:         r.flag("promises.available", promises.At("available")),
-			Punctual:          r.flag("promises.punctual", promises.At("punctual")),
-			CountsAttempts:    r.flag("promises.counts_attempts", promises.At("counts_attempts")),
-			AtomicBatches:     r.flag("promises.atomic_batches", promises.At("atomic_batches")),
-			UniquePositions:   r.flag("promises.unique_positions", promises.At("unique_positions")),
-			SurvivesPowerLoss: r.flag("promises.survives_power_loss", promises.At("survives_power_loss")),
-			Not:               r.texts("promises.not", promises.At("not")),
+			Available:         r.Flag("promises.available", promises.At("available")),
+			Punctual:          r.Flag("promises.punctual", promises.At("punctual")),
+			CountsAttempts:    r.Flag("promises.counts_attempts", promises.At("counts_attempts")),
+			AtomicBatches:     r.Flag("promises.atomic_batches", promises.At("atomic_batches")),
+			UniquePositions:   r.Flag("promises.unique_positions", promises.At("unique_positions")),
+			SurvivesPowerLoss: r.Flag("promises.survives_power_loss", promises.At("survives_power_loss")),
+			Not:               r.Mapping("promises.not", promises.At("not")),
 		},
 	}
 	phrases := func(name string) []string {
 		if n := root.At("log").At(name); n != nil {
-			return append([]string(nil), r.words("log."+name, n)...) // nil if empty, as in a stored plan
+			return append([]string(nil), r.Words("log."+name, n)...) // nil if empty, as in a stored plan
 		}
 		return nil
 	}
 	d.Log = target.DescribedLog{Ignore: phrases("ignore"), Serious: phrases("serious"), Expected: phrases("expected"), Error: phrases("error")}
 	if user := root.At("user"); user != nil {
-		if d.User = r.text("user", user); d.User == "" {
-			r.fail("user", "is empty; name a user, or remove the key")
+		if d.User = r.Single("user", user); d.User == "" {
+			r.Fail("user", "is empty; name a user, or remove the key")
 		}
 	}
 	if v.Has("stop_signal") {
@@ -78,18 +77,18 @@ func bindSystem(root *form.Node, dir string) (*target.Description, error) {
 		d.Can = append(d.Can, target.Capability(c))
 	}
 	if _, isList := peers.At("each").Items(); isList {
-		d.Peers.Each = r.words("peers.each", peers.At("each"))
+		d.Peers.Each = r.Words("peers.each", peers.At("each"))
 	} else if each := peers.At("each"); each != nil {
-		d.Peers.Each = []string{r.text("peers.each", each)}
+		d.Peers.Each = []string{r.Single("peers.each", each)}
 	}
 	if separator := peers.At("separator"); separator != nil {
-		d.Peers.Separator = r.text("peers.separator", separator)
+		d.Peers.Separator = r.Single("peers.separator", separator)
 	}
 	for _, e := range settings {
 		d.Settings = append(d.Settings, r.setting(e.Name, e.Value.At("choices")))
 	}
-	if r.err != nil {
-		return nil, r.err
+	if r.Err != nil {
+		return nil, r.Err
 	}
 	if key, why := systemContradiction(d); key != "" {
 		return nil, v.Contradiction(key, "%s", why)
@@ -97,103 +96,22 @@ func bindSystem(root *form.Node, dir string) (*target.Description, error) {
 	return d, nil
 }
 
-// systemReader reads the values of a system file whose shapes package form does not check.
-// It records their positions, and keeps the first error.
-type systemReader struct {
-	form.Values
-	err error
-}
+// systemReader reads the free-form values of a system file or a scenario.
+type systemReader struct{ form.FreeReader }
 
-func (r *systemReader) fail(path, format string, args ...any) {
-	r.err = firstError(r.err, r.Contradiction(path, format, args...))
-}
-
-// text reads a single value. Numbers and booleans are taken as they are written.
-func (r *systemReader) text(path string, n *form.Node) string {
-	r.Where[path] = n.Where()
-	text, ok := n.Scalar()
-	if entries, _ := n.Entries(); len(entries) == 1 {
-		r.fail(path, "is a mapping, because YAML reads braces that way; put a placeholder in quotes, as in %.70q", "{"+entries[0].Name+"}")
-	} else if !ok {
-		r.fail(path, `must be a single value; write "" for an empty one`)
-	}
-	return text
-}
-
-// words reads a list of single values.
-func (r *systemReader) words(path string, n *form.Node) []string {
-	r.Where[path] = n.Where()
-	items, ok := n.Items()
-	if !ok {
-		r.fail(path, `must be a list with one item for each argument, such as [server, --port, "{port}"]; Pestle uses no shell, so it does not split a string at spaces`)
-	}
-	words := []string{}
-	for i, item := range items {
-		words = append(words, r.text(form.Join(path, strconv.Itoa(i)), item))
-	}
-	return words
-}
-
-// command reads a program and its arguments. It returns nil if the key is absent.
-func (r *systemReader) command(path string, n *form.Node) []string {
-	if n == nil {
-		return nil
-	}
-	words := r.words(path, n)
-	if len(words) == 0 {
-		r.fail(path, "is empty; write the program and its arguments")
-	}
-	return words
-}
-
-// texts reads a mapping of names to single values. It returns nil if there are none.
-func (r *systemReader) texts(path string, n *form.Node) map[string]string {
-	entries, ok := n.Entries()
-	if n != nil && !ok {
-		r.fail(path, "must be %s", r.Keys.Must(form.Pattern(path)).Wanted())
-	}
-	if len(entries) == 0 {
-		return nil
-	}
-	texts := map[string]string{}
-	for _, e := range entries {
-		if e.Name == "" || strings.ContainsFunc(e.Name, isControl) {
-			r.fail(path, "has the invalid name %.64q", e.Name)
-			continue
-		}
-		at := form.Join(path, e.Name)
-		_, repeated := texts[e.Name]
-		texts[e.Name] = r.text(at, e.Value)
-		if r.Where[at] = e.Where; repeated {
-			r.fail(at, "appears twice; remove one of them")
-		}
-	}
-	return texts
-}
-
-// flag reads true or false, or returns the key's default.
-func (r *systemReader) flag(path string, n *form.Node) bool {
-	text := r.Keys.Must(form.Pattern(path)).Default
-	if n != nil {
-		text = strings.ToLower(r.text(path, n))
-	}
-	if text != "true" && text != "false" {
-		r.fail(path, "is %.64q; write true or false", text)
-	}
-	return text == "true"
-}
+func newReader(v form.Values) *systemReader { return &systemReader{form.FreeReader{Values: v}} }
 
 // codes reads a list of exit codes.
 func (r *systemReader) codes(path string, n *form.Node) (codes []int) {
 	items, ok := n.Items()
 	if n != nil && !ok {
-		r.fail(path, "must be a list of exit codes, such as [1]")
+		r.Fail(path, "must be a list of exit codes, such as [1]")
 	}
 	for i, item := range items {
 		at := form.Join(path, strconv.Itoa(i))
-		code, ok := form.ParseInt(r.text(at, item))
+		code, ok := form.ParseInt(r.Single(at, item))
 		if !ok || code < 1 || code > 255 {
-			r.fail(at, "must be an exit code from 1 to 255")
+			r.Fail(at, "must be an exit code from 1 to 255")
 		}
 		codes = append(codes, int(code))
 	}
@@ -205,16 +123,16 @@ func (r *systemReader) setting(name string, choices *form.Node) target.Described
 	path := "settings." + name + ".choices"
 	entries, isMapping := choices.Entries()
 	if _, isList := choices.Items(); isList {
-		s.Choices = r.words(path, choices)
+		s.Choices = r.Words(path, choices)
 	} else if !isMapping {
-		r.fail(path, "must be %s", r.Keys.Must(path).Wanted())
+		r.Fail(path, "must be %s", r.Keys.Must(path).Wanted())
 	}
 	for _, e := range entries {
 		if why := choiceRefusal(e.Name); why != "" {
-			r.fail(path, "%s", why)
+			r.Fail(path, "%s", why)
 			continue
 		}
-		s.Choices, s.Arguments = append(s.Choices, e.Name), append(s.Arguments, r.words(form.Join(path, e.Name), e.Value))
+		s.Choices, s.Arguments = append(s.Choices, e.Name), append(s.Arguments, r.Words(form.Join(path, e.Name), e.Value))
 	}
 	return s
 }

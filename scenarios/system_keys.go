@@ -47,7 +47,7 @@ func systemKeys(settings []string) form.Table {
 		{Path: "files", Shape: form.Any, Form: "a mapping of file names to contents", About: "Files that are written for each node into the directory `{files}`, before `prepare` runs."},
 		{Path: "start_within", Shape: form.Duration, Lo: minStartWithin, Hi: maxStartWithin, Default: "1m", About: "How long a node may take to become ready at its first start. After that, the run ends with an error."},
 		{Path: "user", Shape: form.Any, Form: "a user name, or UID:GID", About: "The user that runs `start` and `prepare`, and owns `{data}` and `{files}`, if Pestle runs as root. Otherwise they run as you."},
-		{Path: "stop_signal", Shape: form.Choice, Choices: target.StopSignals(), Default: "SIGTERM", About: "The signal that stops a node gracefully, in the fault `stop` and at the end of a run."},
+		{Path: "stop_signal", Shape: form.Choice, Choices: form.StopSignals(), Default: "SIGTERM", About: "The signal that stops a node gracefully, in the fault `stop` and at the end of a run."},
 		{Path: "stop_codes", Shape: form.Any, Form: "a list of exit codes", About: "The exit codes with which a node ends after a graceful stop, besides 0, 143, and 128 plus the number of `stop_signal`."},
 		{Path: "can", Shape: form.Choices, Choices: can, About: "The capabilities of the system and its client. A scenario that needs another one is refused."},
 		{Path: "settings", Shape: form.Map, About: "The options that a scenario can choose in `target.settings`. Each is also a placeholder."},

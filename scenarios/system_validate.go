@@ -43,13 +43,11 @@ func settingNameRefusal(name string) string {
 
 // choiceRefusal returns why a setting cannot have the given value, or "".
 func choiceRefusal(choice string) string {
-	if choice == "" || len(choice) > form.MaxFlag || strings.ContainsFunc(choice, isControl) {
+	if choice == "" || len(choice) > form.MaxFlag || strings.ContainsFunc(choice, form.IsControl) {
 		return fmt.Sprintf("has the value %.64q; a value has 1 to %d bytes and no control characters", choice, form.MaxFlag)
 	}
 	return ""
 }
-
-func isControl(c rune) bool { return c < ' ' || c >= 0x7f && c <= 0x9f }
 
 // systemContradiction returns the first invalid key of a description and the reason, or two
 // empty strings.
@@ -57,7 +55,7 @@ func systemContradiction(d *target.Description) (key, why string) {
 	c := systemChecker{Description: d}
 	c.require(form.ValidSlug(d.Name), "name", "must be 1 to 64 characters from a-z, 0-9 and -")
 	c.require(d.StartWithin >= minStartWithin && d.StartWithin <= maxStartWithin, "start_within", "is out of range")
-	c.require(d.StopSignal == "" || slices.Contains(target.StopSignals(), d.StopSignal), "stop_signal", "must be one of %s", strings.Join(target.StopSignals(), ", "))
+	c.require(d.StopSignal == "" || slices.Contains(form.StopSignals(), d.StopSignal), "stop_signal", "must be one of %s", strings.Join(form.StopSignals(), ", "))
 	c.require(len(d.User) <= maxUserName && strings.Trim(d.User, userLetters) == "", "user", "must be a user name such as postgres, or numbers such as 1000:1000")
 	c.require(d.Dir != "", "dir", "is missing")
 	c.require(len(d.Nodes) > 0 && slices.IsSorted(d.Nodes) && d.Nodes[0] >= 1 && slices.Max(d.Nodes) <= maxSystemNodes, "nodes", "must list sizes from 1 to %d in ascending order", maxSystemNodes)
@@ -218,7 +216,7 @@ func (c *systemChecker) checkPromises() {
 	for _, name := range slices.Sorted(maps.Keys(c.Promises.Not)) {
 		path, reason := "promises.not."+name, c.Promises.Not[name]
 		c.require(slices.Contains(properties, name), path, "is not a property%s allowed: %s", form.OrSemicolon(form.DidYouMean(name, properties)), strings.Join(properties, ", "))
-		c.require(reason != "" && len(reason) <= form.MaxFlag && !strings.ContainsFunc(reason, isControl), path, "needs a reason for the report, on one line of at most %d bytes", form.MaxFlag)
+		c.require(reason != "" && len(reason) <= form.MaxFlag && !strings.ContainsFunc(reason, form.IsControl), path, "needs a reason for the report, on one line of at most %d bytes", form.MaxFlag)
 	}
 	c.require(!c.Promises.Punctual || c.Promises.Not[checker.Punctual] == "", "promises.punctual", "is true, but promises.not lists punctual; remove one of them")
 }

@@ -14,15 +14,14 @@ import (
 
 // Fault targets that refer to a group of processes rather than to one by name.
 const (
-	allBrokers   = "brokers"  // all brokers at once
-	mostBrokers  = "majority" // a random bare majority at once
-	anyFollower  = "follower"
-	allFollowers = "followers" // all brokers except the leader, at once
-	anyMetadata  = "metadata-follower"
+	allBrokers   = faults.AllBrokers
+	mostBrokers  = faults.MostBrokers
+	anyFollower  = faults.AnyFollower
+	allFollowers = faults.AllFollowers
+	anyMetadata  = faults.AnyMetadataFollower
 	anyBroker    = string(faults.Broker)
 	anyProducer  = string(faults.Producer)
 	anyConsumer  = string(faults.Consumer)
-	anyInstance  = string(faults.Application)
 	ofOneChannel = "consumer-"
 )
 
@@ -111,7 +110,7 @@ func (s Scenario) candidates(target string) []string {
 	case slices.Contains(selectors(t, false), target) || slices.Contains(selectors(t, true), target):
 		return []string{target}
 	}
-	if names := s.most.Application.targets(target); names != nil {
+	if names := s.service().Targets(target); names != nil {
 		return names
 	}
 	var out []string
@@ -141,25 +140,15 @@ func several(target string) bool {
 	return target == allBrokers || target == mostBrokers || target == allFollowers
 }
 
-// clusterWords lists the fault targets that are valid only in a cluster.
-func clusterWords() []string {
-	return []string{faults.Leader, anyFollower, faults.MetadataLeader, anyMetadata, allFollowers, allBrokers, mostBrokers}
-}
-
 // targetWords lists the valid fault targets of this scenario.
 func (s Scenario) targetWords() []string {
 	words := []string{anyBroker, anyProducer, anyConsumer}
 	for _, name := range s.most.channels() {
 		words = append(words, ofOneChannel+name)
 	}
-	if s.most.Application != nil {
-		words = append(words, anyInstance)
-		for _, p := range s.most.Application.Processes {
-			words = append(words, p.Name)
-		}
-	}
+	words = append(words, s.most.demands().Targets...)
 	if clustered(s.Target) {
-		words = append(words, clusterWords()...)
+		words = append(words, faults.ClusterWords()...)
 		words = append(words, selectors(s.Target, false)[1:]...)
 	}
 	words = slices.DeleteFunc(words, func(word string) bool {
@@ -247,7 +236,7 @@ func distinctPeers(peers []string, target string) []string {
 // checkProcess returns an error unless a fault's target or peer matches a process that runs
 // while faults are injected.
 func (s Scenario) checkProcess(path, word string) error {
-	if !clustered(s.Target) && slices.Contains(clusterWords(), word) || faults.IsSelector(word) && !clustered(s.Target) {
+	if !clustered(s.Target) && slices.Contains(faults.ClusterWords(), word) || faults.IsSelector(word) && !clustered(s.Target) {
 		return s.contradiction(path, "is %s, but the target has one broker: %s", word, s.moreBrokers())
 	}
 	if len(s.candidates(word)) == 0 {

@@ -3,6 +3,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -24,9 +25,8 @@ func (p Plan) timetable(withSteps bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s, seed %d, plan %s\n\n", p.Title(), p.Seed, p.ShortHash())
 	p.writeParts(&b)
-	if p.Standard != nil {
-		p.writeStandard(&b)
-		return b.String() + "\nsha-256 " + p.Hash() + "\n"
+	if trials := p.service().Timetable().Faults; trials != "" {
+		return b.String() + trials + "\nsha-256 " + p.Hash() + "\n"
 	}
 	if p.Files != nil {
 		p.writeFiles(&b)
@@ -132,20 +132,18 @@ func (p Plan) writeParts(b *strings.Builder) {
 	if n := p.Network; n != nil {
 		fmt.Fprintf(b, "network   latency %s plus %s on average; %s of the links are slower by up to %s\n", form.FormatDuration(n.Latency), form.FormatDuration(n.Spread), form.FormatPercent(n.Asymmetry), form.FormatDuration(n.SlowerBy))
 	}
-	w := p.Workload
+	w, service := p.Workload, p.service().Timetable()
 	for _, x := range w.Producers {
 		bodies := fmt.Sprintf("%d..%d bytes", x.MinSize, x.MaxSize)
 		if x.FillSize > 0 {
 			bodies += " or a whole file"
 		}
-		if w.Application != nil && w.Application.Builtin == "" {
-			bodies = fmt.Sprintf("each %.60q", w.Application.Input.Template)
-		}
+		bodies = cmp.Or(service.Bodies, bodies)
 		pace := counted((second+x.Interval/2)/x.Interval, "message") + " per second"
 		if x.OnRequest {
 			pace = "inputs as the faults need them"
 		}
-		fmt.Fprintf(b, "          %s: %s to %s, %s, at most %d pending", x.Name, pace, w.destination(), bodies, x.Pending)
+		fmt.Fprintf(b, "          %s: %s to %s, %s, at most %d pending", x.Name, pace, service.Destination, bodies, x.Pending)
 		if x.DeferPermille > 0 {
 			fmt.Fprintf(b, ", %s deferred by %s..%s", form.FormatPercent(x.DeferPermille), form.FormatDuration(x.DeferMin), form.FormatDuration(x.DeferMax))
 		}
@@ -175,7 +173,7 @@ func (p Plan) writeParts(b *strings.Builder) {
 	if w.Program != nil {
 		fmt.Fprintf(b, "client    %q in %q\n", strings.Join(w.Program.Command, " "), w.Program.Dir)
 	}
-	w.Application.describe(b)
+	b.WriteString(service.Programs)
 	if len(p.Features) > 0 {
 		fmt.Fprintf(b, "features  %s\n", strings.Join(p.Features, ", "))
 	}
@@ -191,12 +189,7 @@ func (p Plan) writeParts(b *strings.Builder) {
 	if n := w.Neighbours; n.Backlog+n.Stalled > 0 {
 		fmt.Fprintf(b, "          other users: %d unread messages, %d stalled uploads\n", n.Backlog, n.Stalled)
 	}
-	ph, chaos := p.Phases, form.FormatDuration(p.Phases.Chaos)
-	drain := form.FormatDuration(ph.DrainWithin)
-	if p.Standard != nil {
-		chaos = "until the last fault"
-		drain = p.describeWait(ph.DrainWithin, p.Standard.Long.Drain)
-	}
+	ph, chaos, drain := p.Phases, service.Chaos, service.Drain
 	if len(p.Episodes) > 0 {
 		chaos += " and " + counted(int64(len(p.Episodes)), "episode")
 	}

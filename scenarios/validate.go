@@ -30,6 +30,9 @@ func (p Plan) Validate() error {
 	if key, why := p.Workload.invalidName(p.Target); key != "" {
 		return fmt.Errorf("%s %s", key, why)
 	}
+	if err := p.service().Validate(); err != nil {
+		return err
+	}
 	if err := firstError(p.Workload.checkIdempotent(p.Target), p.Workload.validate(bounds), p.validateTopics()); err != nil {
 		return fmt.Errorf("workload: %w", err)
 	}
@@ -64,17 +67,17 @@ func (p Plan) Validate() error {
 			return fmt.Errorf("fault %d: %w", f.Ref, err)
 		}
 	}
-	if err := firstError(p.validateAbsentTarget(), p.validateCompose(), p.checkSpares(), p.validateGroups(), p.validateEpisodes(), p.validateOmissions(), p.validateProcessFeatures(), p.validateStandard(), p.validateFiles()); err != nil {
+	if err := firstError(p.validateAbsentTarget(), p.validateCompose(), p.checkSpares(), p.validateGroups(), p.validateEpisodes(), p.validateOmissions(), p.validateProcessFeatures(), p.validateFiles()); err != nil {
 		return err
 	}
 	brokers := p.Target.Size()
 	if lost := faults.Lost(p.Faults); lost > faults.Expendable(brokers) && !onlyCorruption(p.Properties) {
 		return fmt.Errorf("faults: %s; the plan can therefore require only the property %s", tooManyLost(lost, brokers), checker.NoDataCorruption)
 	}
-	if err := knownOnce("properties", p.Properties, propertySlugs()); err != nil {
+	if err := form.KnownOnce("properties", p.Properties, propertySlugs()); err != nil {
 		return err
 	}
-	return knownOnce("claims", p.Claims, claimNames())
+	return form.KnownOnce("claims", p.Claims, claimNames())
 }
 
 // checkFault checks that a fault names only processes of the plan and suits the cluster
@@ -187,7 +190,7 @@ func validTarget(t Target, bounds form.Table) error {
 
 func (w Workload) validate(bounds form.Table) error {
 	fewest, most := int64(1), int64(maxChannels*maxConsumers)
-	if w.Application.OwnInputs() {
+	if w.demands().OwnInputs {
 		fewest, most = 0, 0
 	}
 	if w.AtMostOnce && w.Tries != 1 {
@@ -196,7 +199,6 @@ func (w Workload) validate(bounds form.Table) error {
 	err := firstError(
 		inBounds(bounds, "workload", w),
 		w.validateClientProgram(),
-		w.validateApplication(),
 		w.Values.validate(bounds),
 		checkSideTopics(w.SideTopics),
 		inRange("tenants", int64(w.Tenants), 0, maxTenants),
@@ -315,19 +317,6 @@ func firstError(errs ...error) error {
 	for _, err := range errs {
 		if err != nil {
 			return err
-		}
-	}
-	return nil
-}
-
-// knownOnce checks that every name is in known and appears only once.
-func knownOnce(list string, names, known []string) error {
-	for i, n := range names {
-		if !slices.Contains(known, n) {
-			return fmt.Errorf("%s: unknown name %q%s", list, n, form.DidYouMean(n, known))
-		}
-		if slices.Contains(names[:i], n) {
-			return fmt.Errorf("%s: %s is listed twice", list, n)
 		}
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/worlds"
+	"pestle/services"
 	"pestle/systems/target"
 )
 
@@ -40,7 +41,7 @@ func (p Plan) RunsIn(world string) error {
 	if err := clientRunsIn(world, p.Workload.Client); err != nil {
 		return fmt.Errorf("client of the plan: %w", err)
 	}
-	if err := applicationRunsIn(world, p.Target, p.Workload.Application); err != nil {
+	if err := p.service().RunsIn(world); err != nil {
 		return err
 	}
 	if err := discoveryRunsIn(world, p.Target, p.Workload.Discovery); err != nil {
@@ -106,7 +107,7 @@ func (s Scenario) checkWorlds() error {
 		return s.RunsIn(named[0])
 	case s.Target.InProject():
 		return s.RunsIn(WorldDocker)
-	case len(s.Target.Running) > 0, s.Target.Description != nil, s.most.Application != nil:
+	case len(s.Target.Running) > 0, s.Target.Description != nil, s.most.demands().HasService:
 		return s.RunsIn(WorldProcess)
 	}
 	return fmt.Errorf("%w; and no other value of --world can run the scenario: %w", s.RunsIn(WorldProcess), s.RunsIn(WorldDocker))
@@ -151,8 +152,8 @@ func (s Scenario) checkWorld(world string) (path string, err error) {
 	if err := clientRunsIn(world, s.most.Client); err != nil {
 		return "workload.client", err
 	}
-	if err := applicationRunsIn(world, s.Target, s.most.Application); err != nil {
-		return applicationKey, err
+	if err := s.service().RunsIn(world); err != nil {
+		return services.Key, err
 	}
 	if err := discoveryRunsIn(world, s.Target, s.most.Discovery); err != nil {
 		return "workload.discovery", err

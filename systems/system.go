@@ -49,10 +49,10 @@ import (
 	"errors"
 	"net/netip"
 	"path"
-	"syscall"
 
 	"pestle/checker"
 	"pestle/history"
+	"pestle/internal/processgroup"
 	"pestle/internal/subnet"
 	"pestle/systems/target"
 	"pestle/workload"
@@ -162,14 +162,7 @@ type Promises struct {
 
 // Command is a command line, plus the variables ("NAME=value") to add to the host's
 // environment.
-type Command struct {
-	Args, Env []string
-	Dir       string // working directory with real processes; "" is the harness's
-
-	// These fields apply only with real processes.
-	User       *syscall.Credential // the user that runs the command; nil is the harness's
-	StopSignal syscall.Signal      // replaces SIGTERM in every graceful stop, unless it is 0
-}
+type Command = processgroup.Invocation
 
 // Companion is an auxiliary process that runs alongside the nodes, such as nsqlookupd. Its
 // log file is named after it.

@@ -37,7 +37,7 @@ type forecast struct {
 }
 
 func newForecast(plan scenarios.Plan) forecast {
-	if plan.Standard != nil || plan.Files != nil {
+	if plan.Demands().ChoosesFaults || plan.Files != nil {
 		return forecast{}
 	}
 	return forecast{plan: plan, chaos: time.Duration(plan.ExpectedChaos())}

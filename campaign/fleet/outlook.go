@@ -54,7 +54,7 @@ func sharedState(plan scenarios.Plan) string {
 		return ""
 	case len(plan.Target.Running) > 0:
 		return "the existing cluster"
-	case plan.Workload.Application != nil:
+	case plan.Demands().HasService:
 		return "the application's store"
 	case plan.Target.Description != nil:
 		return "ports or files that the system file names"
@@ -115,7 +115,7 @@ func (f *fleet) preflight() (Outlook, error) {
 		ownContainers := s.inContainers() && sample.Compose == nil && scenarios.Own(sample.Target)
 		o.onlyOwnContainers = o.onlyOwnContainers && ownContainers
 		o.hasProject = o.hasProject || sample.Compose != nil
-		if sample.Standard != nil {
+		if sample.Demands().ChoosesFaults {
 			notes = append(notes, "the length of a run depends on the application's steps, so it can be several times the expected duration.")
 		}
 		for _, note := range notes {

@@ -124,7 +124,7 @@ func withLeanWorkload(p scenarios.Plan, s Symptom) scenarios.Plan {
 	if s.Property != checker.LastValue {
 		p.Workload.Values = scenarios.Values{}
 	}
-	if p.Workload.Application != nil { // it may need any channel
+	if p.Demands().HasService { // it may need any channel
 		return p
 	}
 	return withOnlyChannel(p, channelToKeep(p, s.Violation))

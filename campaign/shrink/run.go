@@ -118,7 +118,7 @@ func (o RunOptions) open() (run failedRun, err error) {
 	if run.plan.Files != nil {
 		return run, fmt.Errorf("%w: a trial of a sweep has only one fault; %s repeats it", errors.ErrUnsupported, page.ReplayCommand(o.Run))
 	}
-	if run.plan.Standard != nil {
+	if run.plan.Demands().ChoosesFaults {
 		return run, fmt.Errorf("%w: standard faults are not shrunk; %s repeats the failing one alone", errors.ErrUnsupported, page.ReplayCommand(o.Run))
 	}
 	run.recorded, err = stored.ReadVerdict(o.Run)

@@ -35,7 +35,7 @@ func LeadsToSimulator(plan scenarios.Plan, world string) bool {
 		return false
 	}
 	ownBroker := scenarios.Own(plan.Target) && plan.Compose == nil && len(plan.Target.Running) == 0
-	return ownBroker && plan.Workload.Application == nil && !worlds.Repeats(world)
+	return ownBroker && !plan.Demands().HasService && !worlds.Repeats(world)
 }
 
 // sighting is the outcome of looking for a failure under several scheduler seeds.

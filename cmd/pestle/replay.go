@@ -26,6 +26,7 @@ import (
 	"pestle/reports"
 	"pestle/reports/page"
 	"pestle/scenarios"
+	"pestle/services"
 	"pestle/sim"
 )
 
@@ -178,22 +179,18 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		return err
 	}
 	episodes := len(plan.Episodes)
+	replay := services.Replay{Only: f.only, RealTime: f.realTime && recorded.VM == nil}
 	if recorded.VM != nil && !f.current {
 		o.Replay = run
 	} else if number, isEpisode := f.episode(plan); isEpisode {
 		plan = shrink.OnlyEpisode(plan, number, recorded.Verdict())
 		o.Lineage.Shrunk = true
-	} else if f.only != "" && plan.Standard == nil {
+	} else if f.only != "" && !plan.Demands().ChoosesFaults {
 		plan = plan.WithOnlyTopics(f.only)
 	} else if _, v, _ := reports.Subject(checker.Verdict{Properties: recorded.Properties}); !f.all {
-		plan = plan.WithOnlyTrial(cmp.Or(f.only, v.Trial))
+		replay.Failed = v.Trial
 	}
-	if f.only != "" && plan.Standard != nil { // the saved run may have had a single fault itself
-		plan.Standard.Only = f.only
-	}
-	if f.realTime && recorded.VM == nil {
-		plan = plan.WithTime(scenarios.TimeReal)
-	}
+	plan = plan.WithService(plan.Service().ForReplay(replay))
 	if o.Replay == "" && !worlds.IsSimulated(recorded.World) {
 		if plan, err = planOnThisMachine(cmd.ErrOrStderr(), plan, run, recorded, f.current); err != nil {
 			return err
@@ -275,7 +272,7 @@ const episodePrefix = "episode-"
 func (f replayFlags) episode(plan scenarios.Plan) (number int, isEpisode bool) {
 	digits, isEpisode := strings.CutPrefix(f.only, episodePrefix)
 	number, _ = strconv.Atoi(digits)
-	return number, isEpisode && plan.Standard == nil
+	return number, isEpisode && !plan.Demands().ChoosesFaults
 }
 
 // checkOnly checks that a run can be replayed with the episode, the fault or the side topic that --only names.
@@ -286,7 +283,7 @@ func (f replayFlags) checkOnly(plan scenarios.Plan) error {
 	case f.only == "":
 	case f.all:
 		return errors.New("--only cannot be used with --all-faults")
-	case plan.Standard != nil, hasEpisode && isEpisode:
+	case plan.Demands().ChoosesFaults, hasEpisode && isEpisode:
 	case len(plan.Episodes) > 0 && (isEpisode || len(topics) == 0):
 		return fmt.Errorf("--only %s: the run has no such episode; its report lists them, from episode-1 to episode-%d", format.Quoted(f.only), len(plan.Episodes))
 	case len(topics) == 0:

@@ -19,7 +19,7 @@ type WaitCut struct {
 	Why     string // a clause
 }
 
-// Wait names one of scenarios.LongWaits.
+// Wait names one of services.LongWaits.
 type Wait string
 
 // The long waits.

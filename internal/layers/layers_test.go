@@ -116,9 +116,6 @@ func folderCycle(g graph) string {
 	folders := graph{}
 	for _, name := range slices.Sorted(maps.Keys(g)) {
 		for _, imported := range g[name] {
-			if topFolder(name) == "services" { // it still imports the folders that it came from
-				continue
-			}
 			if from, to := topFolder(name), topFolder(imported); from != to && !slices.Contains(folders[from], to) {
 				folders[from] = append(folders[from], to)
 			}
@@ -172,7 +169,7 @@ func TestStaticTopLevelFoldersFormNoCycle(t *testing.T) {
 }
 
 // No row of the table can relax these rules.
-func TestStaticTheBrokerAndTheSharedPackagesImportNoHarness(t *testing.T) {
+func TestStaticTheBrokerTheServicesAndTheSharedPackagesImportNoHarness(t *testing.T) {
 	_, imports := load(t)
 	for name, list := range imports {
 		var folders []string
@@ -181,6 +178,8 @@ func TestStaticTheBrokerAndTheSharedPackagesImportNoHarness(t *testing.T) {
 			folders = []string{"internal"}
 		case topFolder(name) == "broker", name == "cmd/pestled":
 			folders = []string{"broker", "internal"}
+		case topFolder(name) == "services": // each part of the harness fills in what a service may know of it
+			folders = []string{"services", "faults", "history", "internal", "workload"}
 		default:
 			continue
 		}
@@ -195,7 +194,10 @@ func TestStaticTheBrokerAndTheSharedPackagesImportNoHarness(t *testing.T) {
 // No row of the table can relax this rule either.
 func TestStaticReadingDependsOnNoRunning(t *testing.T) {
 	_, imports := load(t)
-	running := []string{"broker", "client", "compose", "run", "sim", "campaign/fleet", "faults/agent", "internal/tracer", "systems/adapter", "systems/catalog", "systems/internal"}
+	running := []string{
+		"broker", "client", "compose", "run", "sim", "campaign/fleet", "faults/agent", "internal/tracer",
+		"services/app", "services/learn", "services/outside", "services/trials", "systems/adapter", "systems/catalog", "systems/internal",
+	}
 	for _, reader := range []string{"reports", "campaign/gate", "campaign/stored", "campaign/archive"} {
 		reached := []string{reader}
 		for i := 0; i < len(reached); i++ {

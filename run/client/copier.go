@@ -12,13 +12,13 @@ import (
 // any application, it writes no history: the harness observes its effects.
 func RunCopier(ctx context.Context, system systems.System, o Options) error {
 	copier, can := system.(systems.Copier)
-	w := o.Plan.Workload
-	if !can || w.Application == nil {
+	demands := o.Plan.Demands()
+	if !can || len(demands.Topics) == 0 {
 		return fmt.Errorf("%s: the plan has no application that is built in for %s", o.Name, o.Plan.Target.Kind)
 	}
 	brokers, err := o.brokers()
 	if err != nil {
 		return err
 	}
-	return copier.Copy(ctx, workload.ClientConfig{Name: o.Name, Brokers: brokers, Topic: w.Topic, Channel: w.Application.Channel}, o.Plan.OutputTopic())
+	return copier.Copy(ctx, workload.ClientConfig{Name: o.Name, Brokers: brokers, Topic: o.Plan.Workload.Topic, Channel: demands.Channel}, demands.Topics[0])
 }

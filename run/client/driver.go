@@ -50,7 +50,6 @@ import (
 
 	"pestle/history/stream"
 	"pestle/scenarios"
-	"pestle/services/sender"
 	"pestle/systems"
 	"pestle/systems/external"
 	"pestle/workload"
@@ -113,7 +112,7 @@ func Run(ctx context.Context, o Options) error {
 	if program, ok := c.(*external.Client); ok {
 		return o.superviseProgram(program, work)
 	}
-	if own, ok := c.(*sender.Client); ok {
+	if own, ok := c.(serviceClient); ok {
 		defer own.Close()
 	}
 	return work()

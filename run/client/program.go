@@ -16,7 +16,6 @@ import (
 	"pestle/checker"
 	"pestle/internal/setup"
 	"pestle/scenarios"
-	"pestle/services/sender"
 	"pestle/systems"
 	"pestle/systems/catalog"
 	"pestle/systems/external"
@@ -108,8 +107,8 @@ func connectProgram(ctx context.Context, plan scenarios.Plan, config workload.Cl
 // connect creates the process's client: the user's program if the plan has one, and otherwise
 // the system's client. If a program fails to start, connect records that for the harness.
 func (o Options) connect(ctx context.Context, config workload.ClientConfig, report func(workload.Event)) (c workload.Client, err error) {
-	if a := o.Plan.Workload.Application; a.OwnInputs() {
-		return sender.Open(a, os.Getenv(sender.Variable), report)
+	if o.Plan.Demands().OwnInputs {
+		return connectService(o.Plan.Service(), report)
 	}
 	if o.Plan.Workload.Program != nil {
 		c, err = connectProgram(ctx, o.Plan, config, report)

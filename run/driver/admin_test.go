@@ -93,7 +93,7 @@ func recording(t *testing.T, system systems.System, host Host) (*runner, func() 
 	t.Helper()
 	l := &runner{system: system, nodes: threeNodes, callbacks: make(chan func(), 64), ctx: t.Context(), activeFaults: map[int]faults.Fault{}}
 	l.Options = Options{Dir: t.TempDir(), Host: host, Plan: scenarios.Plan{Workload: scenarios.Workload{Topic: "orders"}}}
-	l.runtime = app.RuntimeOf(l.Plan, host, nil)
+	l.runtime = app.RuntimeOf(l.Plan.Service(), host, nil)
 	l.shareCluster()
 	for _, n := range l.nodes {
 		l.cluster.started(n.Name, "")

@@ -256,7 +256,7 @@ func (l *runner) prepare(ctx context.Context) error {
 		return err
 	}
 	l.use(system)
-	l.runtime = app.RuntimeOf(l.Plan, l.Host, l.Secrets)
+	l.runtime = app.RuntimeOf(l.Plan.Service(), l.Host, l.Secrets)
 	if l.desk, err = quiet.Open(filepath.Join(l.Dir, quiet.Dir)); err != nil {
 		return err
 	}
@@ -401,7 +401,7 @@ func (l *runner) reportProgress() {
 	}
 	p := Progress{Progress: l.machine.Progress(), Elapsed: runclock.RealSince(l.began), Planned: len(l.Plan.Faults), Starved: l.starved, Skipped: skipped()}
 	p.PlanTime = time.Duration(l.machine.PlanTime())
-	if l.Plan.Standard == nil {
+	if !l.Plan.Demands().ChoosesFaults {
 		phases := l.Plan.Phases
 		p.Total = time.Duration(phases.WarmUpWithin + l.Plan.ExpectedChaos() + phases.DrainWithin)
 	}

@@ -15,6 +15,7 @@ import (
 	"pestle/internal/wait"
 	"pestle/run"
 	"pestle/scenarios"
+	"pestle/services"
 	"pestle/systems"
 )
 
@@ -410,12 +411,8 @@ func (l *runner) create(nodes []systems.Node, channels []string) {
 		}
 		return false
 	}
-	var topics []string
-	for _, e := range l.Plan.Effects() {
-		topics = append(topics, e.Output)
-	}
-	for _, read := range append(topics, l.Plan.Workload.Application.DeadLetterTopic()) {
-		if read != "" && (refused(read, "") || refused(read, scenarios.OutputChannel)) {
+	for _, read := range l.Plan.Demands().Topics {
+		if refused(read, "") || refused(read, services.OutputChannel) {
 			return
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/format"
+	"pestle/services/app"
 )
 
 // This file picks up the violations and suspicions of a run while it is in progress.
@@ -86,7 +87,7 @@ func isBroken(verdict checker.Verdict, u checker.Undecided) bool {
 // pickUpCertain adds the first violation of each property, in a run without standard faults. The summary
 // follows the last phase at once.
 func (l *runner) pickUpCertain() {
-	if l.Certain == nil || l.Plan.Standard != nil || l.verifying {
+	if l.Certain == nil || l.Plan.Demands().ChoosesFaults || l.verifying {
 		return
 	}
 	for _, p := range l.Certain() {
@@ -96,29 +97,20 @@ func (l *runner) pickUpCertain() {
 	}
 }
 
-// sink passes an event to Options.Sink. A check of one instance can take a loss or that instance's stall
-// back, so those are picked up only between two standard faults. A hang, and a stall of the whole
-// application, are final at once.
+// sink passes an event to Options.Sink, and picks up what the test of a service has made final.
 func (l *runner) sink(e *history.Event) error {
-	if err := l.Sink(e); err != nil {
+	if err := l.Sink(e); err != nil || l.Verdict == nil {
 		return err
 	}
-	if l.Plan.Standard == nil || l.Verdict == nil {
-		return nil
-	}
-	switch e.What {
-	case history.NoteAppTrial, history.NoteAppClosed, history.NoteAppDrained, history.PhaseHeal:
+	switch l.app.CheckpointAt(e) {
+	case app.StallsFinal:
+		l.pickUpStalls()
+	case app.ViolationsFinal:
+		l.found = l.found.with(l.Verdict().Properties)
+	case app.SuspicionsDue:
 		verdict := l.Verdict()
 		l.found = l.found.with(verdict.Properties)
-		if !l.Plan.Standard.Long.Brief { // the exact repeat of a finding waits too briefly for a suspicion
-			l.suspected = l.suspected.withSuspicions(verdict)
-		}
-	case history.NoteAppHung:
-		l.pickUpStalls()
-	case history.NoteAppStalled:
-		if e.Target == "" {
-			l.pickUpStalls()
-		}
+		l.suspected = l.suspected.withSuspicions(verdict)
 	}
 	return nil
 }
@@ -130,7 +122,7 @@ func (l *runner) pickUpStalls() {
 
 // hasFailed reports whether a violation of the standard faults is certain. Call it only while no fault is active.
 func (l *runner) hasFailed() bool {
-	if l.Plan.Standard == nil {
+	if !l.Plan.Demands().ChoosesFaults {
 		return false
 	}
 	if l.found == nil && l.Verdict != nil {

@@ -7,12 +7,15 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/scenarios"
+	"pestle/services/app"
 )
 
 func TestFindingsAreCollectedBetweenFaultsOnceForEachCause(t *testing.T) {
 	var violations []checker.Violation
 	l := &runner{}
+	l.Plan.Workload.Application = &scenarios.Application{}
 	l.Plan.Standard = &scenarios.Standard{}
+	l.app = &app.App{Options: app.Options{Plan: l.Plan.Service()}}
 	l.Sink = func(*history.Event) error { return nil }
 	l.Verdict = func() checker.Verdict {
 		return checker.Verdict{Properties: []checker.Property{{Slug: checker.NoLostEffects, Violations: violations}}}
@@ -42,7 +45,9 @@ func TestFindingsAreCollectedBetweenFaultsOnceForEachCause(t *testing.T) {
 // runnerWith returns a runner with standard faults whose verdict is fixed.
 func runnerWith(verdict checker.Verdict) *runner {
 	l := &runner{}
+	l.Plan.Workload.Application = &scenarios.Application{}
 	l.Plan.Standard = &scenarios.Standard{}
+	l.app = &app.App{Options: app.Options{Plan: l.Plan.Service()}}
 	l.Sink = func(*history.Event) error { return nil }
 	l.Verdict = func() checker.Verdict {
 		v := verdict

@@ -47,8 +47,8 @@ func (l Layout) makeDirs() error {
 			dirs = append(dirs, filepath.Join(rundir.DataDir, p.Name))
 		}
 	}
-	if l.Plan.Workload.Application != nil {
-		dirs = append(dirs, filepath.Join(rundir.DataDir, string(faults.Application)))
+	if l.Plan.Demands().HasService {
+		dirs = append(dirs, filepath.Join(rundir.DataDir, app.SharedData))
 	}
 	for _, sub := range dirs {
 		if err := os.MkdirAll(filepath.Join(l.Dir, sub), 0o755); err != nil {
@@ -98,8 +98,8 @@ func (l Layout) Command(p scenarios.Process, at Site) (systems.Command, error) {
 		}
 		return system.Command(site.Nodes[p.Number-1], site)
 	}
-	if p.Role == faults.Application && l.Plan.Workload.Application.Builtin == "" {
-		return app.InstanceCommand(l.Plan, site, at.Placer, p), nil
+	if isInstance(p.Name) && l.Plan.Demands().IsUsers {
+		return app.InstanceCommand(l.Plan.Service(), serviceSite(l.Plan.Target, site), at.Placer, p), nil
 	}
 	args := []string{
 		at.Program, "workload", string(p.Role),
@@ -112,15 +112,15 @@ func (l Layout) Command(p scenarios.Process, at Site) (systems.Command, error) {
 		quiet.Variable + "=" + at.Quiet,
 		quiet.DirVariable + "=" + path.Join(at.Dir, quiet.Dir),
 	}
-	if l.Plan.Workload.Application.OwnInputs() {
-		env = append(env, app.SenderVariable(l.Plan, site, at.Placer))
+	if l.Plan.Demands().OwnInputs {
+		env = append(env, app.SenderVariable(l.Plan.Service(), serviceSite(l.Plan.Target, site), at.Placer))
 	}
 	return systems.Command{Args: args, Env: env}, nil
 }
 
 // Traced returns the command line that starts an instance under a tracer, or nil if it needs none.
 func (l Layout) Traced(p scenarios.Process, at Site, args []string) []string {
-	return app.Traced(l.Plan, systems.Site{Program: at.Program, Dir: at.Dir}, p, args)
+	return app.Traced(l.Plan.Service(), app.Site{Program: at.Program, Dir: at.Dir}, p, args)
 }
 
 // Follow creates the run's directories, and watches the instances of a project without running the plan.

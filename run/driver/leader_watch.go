@@ -50,8 +50,7 @@ func (l *runner) followLeader(e history.Event) {
 func (l *runner) needsLeaderPolls() bool {
 	_, relays := l.system.(systems.Relaying)
 	_, leaderless := l.Plan.Target.Refuses("", target.Leader)
-	application := l.Plan.Workload.Application
-	testsBroker := application == nil || application.Builtin != ""
+	testsBroker := !l.Plan.Demands().IsUsers
 	return testsBroker && !relays && !leaderless && l.Plan.Target.Size() > 1
 }
 

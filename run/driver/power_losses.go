@@ -24,8 +24,7 @@ func (l *runner) powerLossNotes() (notes []gap.Gap) {
 		const reason = "The power losses ran without their model, so they lost only what ext4 loses."
 		notes = append(notes, gap.New(gap.Partial, "power-loss-model", reason).WithSwitch("test a broker on a machine with /dev/fuse, as root or in containers"))
 	}
-	application := l.Plan.Workload.Application
-	hasOwnMessages := application == nil || application.Builtin != "" // an application's inputs have no mark
+	hasOwnMessages := !l.Plan.Demands().IsUsers // an application's inputs have no mark
 	if surveyor, ok := l.Host.(diskSurveyor); ok && hasOwnMessages {
 		var brokers []string
 		for _, p := range scenarios.Cast(l.Plan) {

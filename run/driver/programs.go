@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"pestle/faults"
-	"pestle/internal/curl"
 	"pestle/run/client"
 	"pestle/scenarios"
 	"pestle/services/app"
@@ -28,10 +27,8 @@ func CheckPrograms(plan scenarios.Plan) error {
 	if err := systems.CheckVersion(system, plan.Target.Version); err != nil {
 		return fmt.Errorf("target.version: %w", err)
 	}
-	if a := plan.Workload.Application; a.OwnInputs() && a.Send.HTTP != nil {
-		if _, err := curl.ParseAll(a.Send.HTTP.Before); err != nil {
-			return fmt.Errorf("application.send.http.before: %w", err)
-		}
+	if err := app.CheckRequests(plan.Service()); err != nil {
+		return err
 	}
 	if plan.Compose != nil { // its programs are in its images
 		return nil
@@ -44,7 +41,8 @@ func CheckPrograms(plan scenarios.Plan) error {
 			return err
 		}
 	}
-	if err := app.CheckPrograms(plan); err != nil {
+	release, _ := systems.Installed(plan.Target.Kind, plan.Target.Version)
+	if err := app.CheckPrograms(plan.Service(), release); err != nil {
 		return err
 	}
 	return client.CheckProgram(plan)

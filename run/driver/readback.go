@@ -42,7 +42,7 @@ func (l *runner) readBack(within time.Duration) {
 	seen := map[[2]string]bool{} // a retry reads the topic from the start again
 	for try := 1; ; try++ {
 		err := keeper.Kept(ctx, l.members(""), l.Plan.Workload.Topic, func(id, position string) {
-			if _, err := workload.ParseID(id); err != nil && l.Plan.SendsMalformed() {
+			if _, err := workload.ParseID(id); err != nil && l.Plan.Demands().SendsMalformed {
 				return
 			}
 			if key := [2]string{id, position}; !seen[key] {

@@ -14,6 +14,8 @@ import (
 	"pestle/internal/account"
 	"pestle/run/driver"
 	"pestle/scenarios"
+	"pestle/services"
+	"pestle/services/app"
 )
 
 // This file gives each instance of an application an address and a directory.
@@ -52,9 +54,9 @@ func (h *Host) makePlaces() error {
 		}
 		home := filepath.Clean(h.dataDir(p.Name))
 		at := place{driver.Place{Address: net.JoinHostPort(host, port), Dir: home}, reservation, home}
-		err = at.makeDir(h.layout.Plan.Workload.Application, p)
-		if err == nil && at.User != nil && !p.Store { // root can still write to {data}
-			err = os.Chown(h.dataDir(string(faults.Application)), int(at.User.Uid), int(at.User.Gid))
+		err = at.makeDir(h.layout.Plan.Demands(), p)
+		if err == nil && at.User != nil && p.HandlesInputs() { // root can still write to {data}
+			err = os.Chown(h.dataDir(app.SharedData), int(at.User.Uid), int(at.User.Gid))
 		}
 		if h.places[p.Name] = at; err != nil {
 			return fmt.Errorf("set up %s: %w", p.Name, err)
@@ -81,8 +83,8 @@ func reservePort() (port string, reservation io.Closer, err error) {
 }
 
 // makeDir creates the instance's directory where its user can reach it.
-func (at *place) makeDir(a *scenarios.Application, p scenarios.Process) (err error) {
-	if at.User, at.Env, err = account.Find(a.Service(p.Service).User); err != nil {
+func (at *place) makeDir(demands services.Demands, p scenarios.Process) (err error) {
+	if at.User, at.Env, err = account.Find(demands.ProgramOf(p).User); err != nil {
 		return err
 	}
 	if at.User != nil && account.FirstClosed(filepath.Dir(at.home), at.User) != "" {
@@ -98,7 +100,7 @@ func (at *place) makeDir(a *scenarios.Application, p scenarios.Process) (err err
 	if closed := account.FirstClosed(filepath.Dir(at.Dir), at.User); closed != "" {
 		return fmt.Errorf("its user may enter neither the run's directory nor %s; set TMPDIR to a directory such as /tmp", closed)
 	}
-	if account.FirstClosed(a.Dir, at.User) != "" {
+	if account.FirstClosed(demands.Dir, at.User) != "" {
 		at.WorkDir = at.Dir
 	}
 	return account.Give(at.Dir, at.User)

@@ -181,7 +181,7 @@ func needsUserEnvironment(plan scenarios.Plan) bool {
 	t := plan.Target
 	_, installed := systems.Installed(t.Kind, t.Version)
 	return !installed && !scenarios.Own(t) || t.Program != "" || len(t.Flags) > 0 ||
-		plan.Workload.Program != nil || plan.Workload.Application != nil ||
+		plan.Workload.Program != nil || plan.Demands().HasService ||
 		slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Program != "" || len(f.Run) > 0 })
 }
 

@@ -19,11 +19,9 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/run"
-	"pestle/scenarios"
-	"pestle/services/inputs"
+	"pestle/services"
 	"pestle/services/internal/effects"
-	"pestle/systems"
+	"pestle/services/internal/inputs"
 )
 
 // Host is the part of driver.Host that an App uses.
@@ -36,22 +34,24 @@ type Host interface {
 
 // Loop is the driver's main loop. Its functions are called only on that loop.
 type Loop struct {
-	Callbacks  chan<- func()       // the loop runs the functions that other goroutines send here
-	Note       func(history.Event) // writes a line to the harness's history
-	Enqueue    func(run.Event)     // passes an event to the run's state machine
-	Check      func(error)         // ends the run with an error, unless that is nil
-	Block      func(work func())   // runs slow work to its end, and meanwhile keeps the history alive
-	Failed     func() bool         // reports whether a violation is certain by now
-	HasFinding func() bool         // is like Failed, but counts only the findings so far, and may be called during a trial
+	Callbacks  chan<- func()              // the loop runs the functions that other goroutines send here
+	Note       func(history.Event)        // writes a line to the harness's history
+	Ready      func(instance string)      // tells the run that an instance is ready
+	Unstarted  func(instance, why string) // tells it that an instance could not be started
+	Settled    func(mayChange bool)       // tells it that the usual wait for effects is over, and whether a long lease could still add one
+	Check      func(error)                // ends the run with an error, unless that is nil
+	Block      func(work func())          // runs slow work to its end, and meanwhile keeps the history alive
+	Failed     func() bool                // reports whether a violation is certain by now
+	HasFinding func() bool                // is like Failed, but counts only the findings so far, and may be called during a trial
 }
 
 // Options configures an App.
 type Options struct {
-	Plan    scenarios.Plan
+	Plan    services.Plan
 	Host    Host
 	Runtime Runtime
-	System  systems.System
-	Cluster systems.Cluster
+	Brokers Brokers
+	Site    Site
 	Loop    Loop
 	Inputs  *inputs.Record // the state machine keeps it up to date
 
@@ -63,9 +63,8 @@ type Options struct {
 // service the App is nil, and the methods that say so then do nothing.
 type App struct {
 	Options
-	spec    *scenarios.Application
-	site    systems.Site
-	effects []scenarios.Effect
+	spec    *services.Application
+	effects []services.Effect
 
 	interrupt  context.Context // done when the user interrupts the run
 	background context.Context // done when the main loop has ended
@@ -86,11 +85,11 @@ type App struct {
 // Open returns the plan's service, or nil if it has none. It makes sure that the service's store is
 // empty, and declares the service's promises in the history. It starts no instance.
 func Open(interrupt, background context.Context, o Options) (*App, error) {
-	if o.Plan.Workload.Application == nil {
+	if o.Plan.Application == nil {
 		return nil, nil
 	}
 	a := &App{
-		Options: o, spec: o.Plan.Workload.Application, site: o.Cluster.Site(), effects: o.Plan.Effects(),
+		Options: o, spec: o.Plan.Application, effects: o.Plan.Effects(),
 		interrupt: interrupt, background: background, starting: map[string]context.CancelFunc{},
 	}
 	a.reading.ledger = effects.NewLedger(o.Plan, o.Inputs, a.note)

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pestle/faults"
 	"pestle/internal/wait"
-	"pestle/scenarios"
-	"pestle/systems"
+	"pestle/services"
 )
 
 type placingHost struct {
@@ -20,18 +20,18 @@ func (h placingHost) Place(process string) Place { return Place{Address: h.addre
 func TestAddressesOfNamedProcesses(t *testing.T) {
 	host := placingHost{addresses: map[string]string{"application-db-1": "127.0.0.1:10", "application-api-1": "127.0.0.1:21", "application-api-2": "127.0.0.1:22"}}
 	a := &App{Options: Options{Host: host}}
-	a.site.Nodes = []systems.Node{{Name: "broker-1", Endpoints: systems.Endpoints{TCP: "broker:1"}}}
-	a.Plan.Target.Kind = "redis"
-	a.Plan.Workload.Application = &scenarios.Application{
-		Processes: []scenarios.Service{{Name: "api", Instances: 2}, {Name: "db", Instances: 1, Store: true}},
-		Send:      &scenarios.Send{HTTP: &scenarios.SendHTTP{URL: "http://{api.listen}/{id}"}},
+	a.Site.Nodes = []Node{{Name: "broker-1", TCP: "broker:1"}}
+	a.Plan.Target = services.Target{Kind: "redis", Title: "Redis", URLPrefix: "redis://"}
+	a.Plan.Application = &services.Application{
+		Processes: []services.Service{{Name: "api", Instances: 2}, {Name: "db", Instances: 1, Store: true}},
+		Send:      &services.Send{HTTP: &services.SendHTTP{URL: "http://{api.listen}/{id}"}},
 	}
 	a.Runtime = RuntimeOf(a.Plan, host, nil)
 	got := a.scope(a.instance("application-api-2")).expand("{listen} {db.port} {api-1.port} {url} ${url}")
 	if want := "127.0.0.1:22 10 21 redis://broker:1 ${url}"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if r := a.scope(scenarios.Process{}).sender().Requests; len(r) != 2 || r[1].URL != "http://127.0.0.1:22/{id}" {
+	if r := a.scope(faults.Process{}).sender().Requests; len(r) != 2 || r[1].URL != "http://127.0.0.1:22/{id}" {
 		t.Errorf("requests %v, want one for each instance of api", r)
 	}
 	for address, want := range map[string]string{"127.0.0.1:10": "db", "[::1]:22": "api", "192.0.2.1:10": "", "127.0.0.1:11": "", "file": "", "broker:1": "Redis"} {

@@ -7,7 +7,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/runclock"
-	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/trials"
 )
 
@@ -84,7 +84,7 @@ func (a *App) expectEffect(input string) {
 // allowCoarse begins or ends a long quiet wait.
 func (a *App) allowCoarse(allowed bool) {
 	if a.Plan.SkipsTime() {
-		a.clock.coarse = allowed && a.Plan.Standard.Time != scenarios.TimeExact
+		a.clock.coarse = allowed && a.Plan.Standard.Time != services.TimeExact
 		a.clock.exactUntil = time.Time{}
 		a.keepExact()
 		runclock.Grant(a.leeway())
@@ -134,7 +134,7 @@ func (a *App) noteClock() runclock.Status {
 func (a *App) noteCutWait(c *trials.Command) {
 	status := a.noteClock()
 	why := cmp.Or(a.clock.stopped, status.Obstacle, "the processes hardly ever slept at the same time")
-	if a.clock.stopped == "" && a.Plan.Standard.Time == scenarios.TimeExact {
+	if a.clock.stopped == "" && a.Plan.Standard.Time == services.TimeExact {
 		why = "exact jumps are too slow for it"
 	}
 	a.note(appnote.WaitCut{Wait: appnote.Wait(c.Name), Waited: c.Length, Planned: c.Count, Why: why})

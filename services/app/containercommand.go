@@ -13,7 +13,7 @@ import (
 	"pestle/faults/proctree"
 	"pestle/internal/form"
 	"pestle/internal/setup"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file refuses an application whose command only controls a container. Its faults would hit
@@ -33,7 +33,7 @@ func containerCommandError(command []string) error {
 }
 
 // checkNoContainerCommand refuses the commands that plainly start a container.
-func checkNoContainerCommand(a *scenarios.Application) error {
+func checkNoContainerCommand(a *services.Application) error {
 	for _, s := range a.Services() {
 		if len(s.Command) > 0 && slices.Contains(engineClients, filepath.Base(s.Command[0])) && startsContainer.MatchString(strings.Join(s.Command, " ")) {
 			return containerCommandError(s.Command)
@@ -48,11 +48,11 @@ func (a *App) CheckNoContainerScript() error {
 	if a == nil {
 		return nil
 	}
-	for _, p := range instancesOf(a.Plan) {
+	for _, p := range a.Plan.Instances() {
 		var running [][]string
 		for _, pid := range proctree.Of(a.Host.Pid(a.background, p.Name)) {
 			if process, err := procfs.NewProc(pid); err == nil {
-				if words, _ := process.CmdLine(); len(words) > 0 && words[0] != a.site.Program { // which is the tracer
+				if words, _ := process.CmdLine(); len(words) > 0 && words[0] != a.Site.Program { // which is the tracer
 					running = append(running, words)
 				}
 			}

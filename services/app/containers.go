@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"pestle/faults"
+	"pestle/internal/processgroup"
 	"pestle/internal/secret"
 	"pestle/internal/wait"
-	"pestle/scenarios"
-	"pestle/systems"
+	"pestle/services"
 )
 
 // Project is a host whose brokers and application are the services of a Compose project. Its
@@ -21,8 +21,8 @@ type Project interface {
 	Placer
 
 	// Exec runs a command to its end in the container of a process. With a name from
-	// scenarios.ServiceProcess, that is any running container of the service.
-	Exec(ctx context.Context, process string, c systems.Command, stdout, stderr io.Writer) error
+	// faults.ServiceProcess, that is any running container of the service.
+	Exec(ctx context.Context, process string, c processgroup.Invocation, stdout, stderr io.Writer) error
 
 	// Healthy returns nil if a process has started and passes the project's own health check.
 	Healthy(ctx context.Context, process string) error
@@ -37,7 +37,7 @@ type Project interface {
 
 // standIn is a Project that answers the calls to outside hosts. Its methods are those of a Runtime.
 type standIn interface {
-	OutsideEffects(scenarios.CallPattern) []byte
+	OutsideEffects(services.CallPattern) []byte
 	OutsideRefusals() []string
 }
 
@@ -48,7 +48,7 @@ type publisher interface {
 
 // querier is a Project with a quicker form of Exec, which relies on a process in the container.
 type querier interface {
-	Query(ctx context.Context, process string, c systems.Command, stdout, stderr io.Writer) error
+	Query(ctx context.Context, process string, c processgroup.Invocation, stdout, stderr io.Writer) error
 }
 
 const (
@@ -64,7 +64,7 @@ type containers struct {
 	forFaults bool // its commands may kill or stop any process of their container
 }
 
-func (r containers) Exec(ctx context.Context, process string, c systems.Command) (stdout, complaint []byte, err error) {
+func (r containers) Exec(ctx context.Context, process string, c processgroup.Invocation) (stdout, complaint []byte, err error) {
 	var output, errorOutput cappedBuffer
 	execute := r.project.Exec
 	if quick, ok := r.project.(querier); ok && !r.forFaults {
@@ -86,7 +86,7 @@ func (r containers) FaultRunner() FaultRunner {
 }
 
 // runFault runs a program in the container of the fault's target. What it leaves running stays.
-func (r containers) runFault(ctx context.Context, f faults.Fault, c systems.Command, log *os.File) (kill func(), err error) {
+func (r containers) runFault(ctx context.Context, f faults.Fault, c processgroup.Invocation, log *os.File) (kill func(), err error) {
 	output, err := outputOf(ctx, r, f.Target, c, time.Duration(f.CommandTimeout()))
 	if err == nil {
 		_, err = log.Write(output)
@@ -127,7 +127,7 @@ func (r containers) PeerAt(address string) (process, name string) {
 	return r.project.ProcessAt(at.Addr())
 }
 
-func (r containers) OutsideEffects(calls scenarios.CallPattern) []byte {
+func (r containers) OutsideEffects(calls services.CallPattern) []byte {
 	if s, answers := r.project.(standIn); answers {
 		return s.OutsideEffects(calls)
 	}

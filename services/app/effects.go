@@ -10,8 +10,7 @@ import (
 	"pestle/internal/appnote"
 	"pestle/internal/runclock"
 	"pestle/internal/wait"
-	"pestle/run"
-	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/internal/effects"
 )
 
@@ -207,7 +206,7 @@ func (a *App) recordPoll(p poll) {
 		r.backlog = p.backlog
 	}
 	if p.draining && r.draining.Load() && r.ledger.Settled(time.Now(), p.backlog) {
-		a.Loop.Enqueue(run.Event{Kind: run.EffectsSettled, Slow: r.ledger.MayChange(a.Loop.Failed())})
+		a.Loop.Settled(r.ledger.MayChange(a.Loop.Failed()))
 	}
 }
 
@@ -217,7 +216,7 @@ func (a *App) askBacklog(ctx context.Context) effects.Backlog {
 	ctx, cancel := wait.WithTimeout(ctx, surveyWithin)
 	defer cancel()
 	for _, e := range a.inTopics() {
-		unread, known := a.System.Survey(ctx, a.Cluster.Members(), e.Output).Left[scenarios.OutputChannel]
+		unread, known := a.Brokers.Backlog(ctx, e.Output, services.OutputChannel)
 		b.Messages += unread
 		b.Known = b.Known && known
 	}
@@ -228,7 +227,7 @@ func (a *App) askBacklog(ctx context.Context) effects.Backlog {
 func (a *App) surveyInputs(ctx context.Context) effects.Backlog {
 	ctx, cancel := wait.WithTimeout(ctx, surveyWithin)
 	defer cancel()
-	messages, known := a.System.Survey(ctx, a.Cluster.Members(), a.Plan.Workload.Topic).Left[a.spec.Channel]
+	messages, known := a.Brokers.Backlog(ctx, a.Plan.Workload.Topic, a.spec.Channel)
 	return effects.Backlog{Messages: messages, Known: known}
 }
 

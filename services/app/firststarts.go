@@ -1,6 +1,6 @@
 package app
 
-import "pestle/scenarios"
+import "pestle/faults"
 
 // This file lets an instance exit while another service starts beside it, as a worker does whose table the
 // other has yet to create.
@@ -12,7 +12,7 @@ type firstStarts struct {
 }
 
 // begin records a start that counts as an instance's first, and reports whether another service is starting.
-func (f *firstStarts) begin(p scenarios.Process) (isAmongOthers bool) {
+func (f *firstStarts) begin(p faults.Process) (isAmongOthers bool) {
 	if f.running == nil {
 		f.running = map[string]string{}
 		f.repeated = map[string]bool{}
@@ -25,10 +25,10 @@ func (f *firstStarts) begin(p scenarios.Process) (isAmongOthers bool) {
 }
 
 // end records that an instance is ready, has exited, or has used up its time.
-func (f *firstStarts) end(p scenarios.Process) { delete(f.running, p.Name) }
+func (f *firstStarts) end(p faults.Process) { delete(f.running, p.Name) }
 
 // hasOthers reports whether an instance of another service is in its very first start.
-func (f *firstStarts) hasOthers(p scenarios.Process) bool {
+func (f *firstStarts) hasOthers(p faults.Process) bool {
 	for _, service := range f.running {
 		if service != p.Service {
 			return true
@@ -38,6 +38,6 @@ func (f *firstStarts) hasOthers(p scenarios.Process) bool {
 }
 
 // repeat gives an instance that has exited a further first start.
-func (f *firstStarts) repeat(p scenarios.Process) { f.repeated[p.Name] = true }
+func (f *firstStarts) repeat(p faults.Process) { f.repeated[p.Name] = true }
 
 func (f *firstStarts) isRepeated(instance string) bool { return f.repeated[instance] }

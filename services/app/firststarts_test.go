@@ -7,8 +7,7 @@ import (
 
 	"pestle/history"
 	"pestle/internal/wait"
-	"pestle/run"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // startingProject is a project whose services are healthy once the test says so.
@@ -39,11 +38,11 @@ func TestAnInstanceMayExitWhileAnotherServiceStarts(t *testing.T) {
 	callbacks := make(chan func())
 	project := startingProject{healthy: map[string]chan struct{}{api: make(chan struct{})}}
 	a := &App{background: t.Context(), starting: map[string]context.CancelFunc{}}
-	a.spec = &scenarios.Application{Processes: []scenarios.Service{{Name: "api", Instances: 1}, {Name: "worker", Instances: 1}}}
-	a.Plan.Workload.Application = a.spec
+	a.spec = &services.Application{Processes: []services.Service{{Name: "api", Instances: 1}, {Name: "worker", Instances: 1}}}
+	a.Plan.Application = a.spec
 	a.Host = quietHost{}
 	a.Runtime = project
-	a.Loop = Loop{Callbacks: callbacks, Note: func(history.Event) {}, Enqueue: func(run.Event) {}, Check: func(err error) { failure = errors.Join(failure, err) }}
+	a.Loop = Loop{Callbacks: callbacks, Note: func(history.Event) {}, Ready: func(string) {}, Check: func(err error) { failure = errors.Join(failure, err) }}
 	exitWorker := func() {
 		a.Exited(worker)
 		(<-callbacks)()

@@ -4,18 +4,18 @@ import (
 	"testing"
 	"time"
 
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 func TestServicesThatStartTogetherGetLonger(t *testing.T) {
-	for want, services := range map[time.Duration][]scenarios.Service{
+	for want, programs := range map[time.Duration][]services.Service{
 		110 * time.Second: {{}, {Store: true}},
 		220 * time.Second: {{}, {}},
 		280 * time.Second: {{}, {}, {}, {}},
 	} {
-		a := &App{spec: &scenarios.Application{Processes: services}}
+		a := &App{spec: &services.Application{Processes: programs}}
 		if got := a.healthyWithin(); got != want {
-			t.Errorf("%d processes get %v, want %v", len(services), got, want)
+			t.Errorf("%d processes get %v, want %v", len(programs), got, want)
 		}
 	}
 }

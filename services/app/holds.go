@@ -6,16 +6,15 @@ import (
 	"strings"
 
 	"pestle/internal/appnote"
+	"pestle/internal/processgroup"
 	"pestle/services/internal/steps"
-	"pestle/services/trials"
-	"pestle/systems"
 )
 
 // This file looks for evidence that a held thread blocks its whole instance, and that its lease is over.
 
 // inspectHold notes an appnote.Blocked if there is such evidence.
 func (a *App) inspectHold() {
-	others, isHeld := a.tracing.watcher.Bystanders(trials.BrokerTitle(a.Plan.Target))
+	others, isHeld := a.tracing.watcher.Bystanders(a.Plan.Target.Title)
 	switch {
 	case !isHeld || others.Worked:
 	case others.Reread && !a.spec.OwnInputs(): // a job library also reads a held job to see whether its lease is over
@@ -51,7 +50,7 @@ func (a *App) openSockets(instance string) (open map[uint64]bool, ok bool) {
 	open = map[uint64]bool{}
 	a.Loop.Block(func() {
 		for _, path := range []string{"/proc/net/tcp", "/proc/net/tcp6"} { // a machine without IPv6 lacks the second
-			table, err := outputOf(a.background, a.Runtime, instance, systems.Command{Args: []string{"cat", path}}, surveyWithin)
+			table, err := outputOf(a.background, a.Runtime, instance, processgroup.Invocation{Args: []string{"cat", path}}, surveyWithin)
 			ok = ok || err == nil
 			addEstablished(open, string(table))
 		}

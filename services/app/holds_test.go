@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"testing"
 
+	"pestle/internal/processgroup"
 	"pestle/services/internal/steps"
-	"pestle/systems"
 )
 
 // scriptedRuntime answers each command with the next of its outputs. "!" stands for a failure.
@@ -18,7 +18,7 @@ type scriptedRuntime struct {
 
 func (*scriptedRuntime) Quoted(text string) string { return text }
 
-func (r *scriptedRuntime) Exec(_ context.Context, _ string, c systems.Command) (stdout, complaint []byte, err error) {
+func (r *scriptedRuntime) Exec(_ context.Context, _ string, c processgroup.Invocation) (stdout, complaint []byte, err error) {
 	if c.Args[len(c.Args)-1] == "/proc/net/tcp6" {
 		return nil, nil, errors.New("no IPv6")
 	}

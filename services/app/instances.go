@@ -10,27 +10,21 @@ import (
 	"pestle/internal/appnote"
 	"pestle/internal/rundir"
 	"pestle/internal/wait"
-	"pestle/run"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file prepares and starts the processes of an application.
 
 const prepareWithin = 2 * time.Minute // limit of one prepare command
 
-// instancesOf lists the processes of the plan's service, in the order in which they start.
-func instancesOf(plan scenarios.Plan) []scenarios.Process {
-	return slices.DeleteFunc(scenarios.Cast(plan), func(p scenarios.Process) bool { return p.Role != faults.Application })
-}
-
 // instance returns the instance with the given name, or the zero value.
-func (a *App) instance(name string) scenarios.Process {
-	for _, p := range instancesOf(a.Plan) {
+func (a *App) instance(name string) faults.Process {
+	for _, p := range a.Plan.Instances() {
 		if p.Name == name {
 			return p
 		}
 	}
-	return scenarios.Process{}
+	return faults.Process{}
 }
 
 // Start starts an instance, and tells the state machine when the instance is ready. life counts the
@@ -83,12 +77,11 @@ func (a *App) noteSwallowedStop(process string) {
 
 // launch starts an instance's process, and waits in the background until it is ready. If the first
 // start does not get that far, the service is set up wrongly, and the run ends.
-func (a *App) launch(p scenarios.Process, first bool) {
+func (a *App) launch(p faults.Process, first bool) {
 	check, within := a.readiness(p, first)
 	a.Loop.Check(a.Host.Start(p.Name))
-	ready := run.Event{Kind: run.Ready, Process: p.Name}
 	if check == nil {
-		a.Loop.Enqueue(ready)
+		a.Loop.Ready(p.Name)
 		return
 	}
 	running, cancel := context.WithCancel(a.background)
@@ -102,7 +95,7 @@ func (a *App) launch(p scenarios.Process, first bool) {
 			a.firstStarts.end(p)
 			switch {
 			case !exited && err == nil:
-				a.Loop.Enqueue(ready)
+				a.Loop.Ready(p.Name)
 			case first && exited && (isAmongOthers || a.firstStarts.hasOthers(p)):
 				a.firstStarts.repeat(p)
 			case first && exited:
@@ -117,13 +110,13 @@ func (a *App) launch(p scenarios.Process, first bool) {
 // failStart ends the run, because an instance has never been ready.
 func (a *App) failStart(name, problem string) {
 	words, _ := a.Host.LastWords(name)
-	a.Loop.Check(fmt.Errorf("%s %s; its log, %s, ends: %s", name, problem, rundir.Log(a.site.Dir, name), words))
+	a.Loop.Check(fmt.Errorf("%s %s; its log, %s, ends: %s", name, problem, rundir.Log(a.Site.Dir, name), words))
 }
 
 // prepare runs the commands that precede an instance's first start, and reports whether the instance
 // may start. It blocks the run, which is harmless because no input has been sent or, for a
 // spare, no fault is active.
-func (a *App) prepare(p scenarios.Process) bool {
+func (a *App) prepare(p faults.Process) bool {
 	var err error
 	if !p.Store && !a.prepared {
 		a.Loop.Block(func() { err = a.emptyStore() })
@@ -139,7 +132,7 @@ func (a *App) prepare(p scenarios.Process) bool {
 	}
 	switch {
 	case err != nil && p.Spare: // the service may be unable to run twice
-		a.Loop.Enqueue(run.Event{Kind: run.Exited, Process: p.Name, End: run.ByItself, Text: err.Error()})
+		a.Loop.Unstarted(p.Name, err.Error())
 	case a.interrupt.Err() == nil: // an interruption is no error
 		a.Loop.Check(err)
 	}
@@ -148,7 +141,7 @@ func (a *App) prepare(p scenarios.Process) bool {
 
 // hasStore reports whether one of the service's processes is its store.
 func (a *App) hasStore() bool {
-	return slices.ContainsFunc(a.spec.Processes, func(s scenarios.Service) bool { return s.Store })
+	return slices.ContainsFunc(a.spec.Processes, func(s services.Service) bool { return s.Store })
 }
 
 // emptyStore runs application.prepare, and makes sure that there are no effects yet.
@@ -170,6 +163,6 @@ func (a *App) emptyStore() error {
 
 // runCommand runs a command that belongs to no instance, and returns its standard output.
 func (a *App) runCommand(ctx context.Context, words []string, limit time.Duration) ([]byte, error) {
-	command := a.scope(scenarios.Process{}).command(words)
-	return outputOf(ctx, a.Runtime, scenarios.ServiceProcess(a.spec.ListIn), command, limit)
+	command := a.scope(faults.Process{}).command(words)
+	return outputOf(ctx, a.Runtime, faults.ServiceProcess(a.spec.ListIn), command, limit)
 }

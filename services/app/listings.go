@@ -8,8 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"pestle/faults"
 	"pestle/internal/wait"
-	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/internal/effects"
 )
 
@@ -23,21 +24,21 @@ type listing struct {
 
 // listsEffects reports whether some effects come as listings, and not as messages.
 func (a *App) listsEffects() bool {
-	return slices.ContainsFunc(a.effects, func(e scenarios.Effect) bool { return e.Output == "" })
+	return slices.ContainsFunc(a.effects, func(e services.Effect) bool { return e.Output == "" })
 }
 
 // listsByCommand reports whether some listing needs a command of the user's.
 func (a *App) listsByCommand() bool {
-	return slices.ContainsFunc(a.effects, func(e scenarios.Effect) bool { return len(e.List) > 0 })
+	return slices.ContainsFunc(a.effects, func(e services.Effect) bool { return len(e.List) > 0 })
 }
 
 // list returns a line for each effect of one kind.
-func (a *App) list(ctx context.Context, e scenarios.Effect) ([]byte, error) {
+func (a *App) list(ctx context.Context, e services.Effect) ([]byte, error) {
 	if e.Calls != "" {
 		return a.Runtime.OutsideEffects(e.Calls), nil
 	}
-	command := a.scope(scenarios.Process{}).command(e.List)
-	lines, err := outputOf(ctx, a.Runtime, scenarios.ServiceProcess(e.ListIn), command, listWithin)
+	command := a.scope(faults.Process{}).command(e.List)
+	lines, err := outputOf(ctx, a.Runtime, faults.ServiceProcess(e.ListIn), command, listWithin)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", effects.CommandKey(e), err)
 	}

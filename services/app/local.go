@@ -13,8 +13,7 @@ import (
 	"pestle/internal/processgroup"
 	"pestle/internal/secret"
 	"pestle/internal/wait"
-	"pestle/scenarios"
-	"pestle/systems"
+	"pestle/services"
 )
 
 // CommandStarter is a host that can run the user's programs on this machine. Faults of the kind
@@ -28,12 +27,12 @@ type CommandStarter interface {
 // local is the Runtime of processes on this machine.
 type local struct {
 	*secret.Hider
-	plan    scenarios.Plan
+	plan    services.Plan
 	placer  Placer         // nil if the host runs no service
 	starter CommandStarter // nil if the host runs no command faults
 }
 
-func (local) Exec(ctx context.Context, _ string, c systems.Command) (stdout, complaint []byte, err error) {
+func (local) Exec(ctx context.Context, _ string, c processgroup.Invocation) (stdout, complaint []byte, err error) {
 	var output, errorOutput cappedBuffer
 	program, err := processgroup.Start(ctx, processgroup.Command{
 		Args: c.Args, Env: c.Env, Dir: c.Dir, User: c.User,
@@ -53,7 +52,7 @@ func (r local) FaultRunner() FaultRunner {
 	return r.runFault
 }
 
-func (r local) runFault(ctx context.Context, f faults.Fault, c systems.Command, log *os.File) (kill func(), err error) {
+func (r local) runFault(ctx context.Context, f faults.Fault, c processgroup.Invocation, log *os.File) (kill func(), err error) {
 	limit := time.Duration(f.CommandTimeout())
 	ctx, cancel := wait.WithTimeoutCause(ctx, limit, fmt.Errorf("still running after its timeout of %v", limit))
 	defer cancel()
@@ -79,7 +78,7 @@ func (r local) PeerAt(address string) (process, name string) {
 		return "", ""
 	}
 	ip := net.ParseIP(host)
-	for _, p := range instancesOf(r.plan) {
+	for _, p := range r.plan.Instances() {
 		ownHost, ownPort, _ := net.SplitHostPort(r.placer.Place(p.Name).Address) // an address is valid or empty
 		sameHost := ip.IsLoopback() || ip.Equal(net.ParseIP(ownHost))
 		if sameHost && port == ownPort {
@@ -90,7 +89,7 @@ func (r local) PeerAt(address string) (process, name string) {
 }
 
 // OutsideEffects returns nil, because only a Compose project has a stand-in for outside hosts.
-func (local) OutsideEffects(scenarios.CallPattern) []byte { return nil }
+func (local) OutsideEffects(services.CallPattern) []byte { return nil }
 
 // OutsideRefusals returns nil, for the same reason.
 func (local) OutsideRefusals() []string { return nil }

@@ -8,16 +8,15 @@ import (
 	"pestle/faults"
 	"pestle/internal/appnote"
 	"pestle/internal/rundir"
-	"pestle/scenarios"
 	"pestle/services/internal/effects"
-	"pestle/services/sender"
+	"pestle/services/internal/sender"
 )
 
 // This file quotes the logs of an application under test.
 
 // addLog begins to follow the log of an instance.
 func (a *App) addLog(instance string) {
-	a.logs = append(a.logs, effects.NewLog(instance, rundir.Log(a.site.Dir, instance), a.spec.Input))
+	a.logs = append(a.logs, effects.NewLog(instance, rundir.Log(a.Site.Dir, instance), a.spec.Input))
 }
 
 // followLogs records the new log lines that name an input.
@@ -31,9 +30,9 @@ func (a *App) followLogs() {
 }
 
 // loggers lists the processes whose logs the user's programs write, with the stores last.
-func (a *App) loggers() []scenarios.Process {
-	var instances, others []scenarios.Process
-	for _, p := range scenarios.Cast(a.Plan) {
+func (a *App) loggers() []faults.Process {
+	var instances, others []faults.Process
+	for _, p := range a.Plan.Cast() {
 		if p.Store || p.Role == faults.Producer && a.spec.OwnInputs() {
 			others = append(others, p)
 		} else if p.Role == faults.Application {
@@ -48,7 +47,7 @@ func (a *App) NoteLogTails(instance string) {
 	const lines = 10
 	for _, p := range a.loggers() {
 		if instance == "" || instance == p.Name {
-			tail := effects.Tail(rundir.Log(a.site.Dir, p.Name), lines)
+			tail := effects.Tail(rundir.Log(a.Site.Dir, p.Name), lines)
 			a.note(appnote.LogTail{Process: p.Name, Lines: strings.Join(tail, "\n")})
 		}
 	}
@@ -57,7 +56,7 @@ func (a *App) NoteLogTails(instance string) {
 // noteHungSenders records the producers that had to restart the user's command.
 func (a *App) noteHungSenders() {
 	for _, p := range a.Plan.Workload.Producers {
-		if log, err := os.ReadFile(rundir.Log(a.site.Dir, p.Name)); err == nil && bytes.Contains(log, []byte(sender.HungLine)) {
+		if log, err := os.ReadFile(rundir.Log(a.Site.Dir, p.Name)); err == nil && bytes.Contains(log, []byte(sender.HungLine)) {
 			a.note(appnote.SenderHung{Producer: p.Name})
 		}
 	}
@@ -76,7 +75,7 @@ func (a *App) ExplainFailure(failure string) string {
 		why = a.reading.listErr.Error() + "; correct it, or find out why the application did not create what it reads\n  " + failure
 	}
 	for _, p := range a.loggers() {
-		tail := effects.Tail(rundir.Log(a.site.Dir, p.Name), lines)
+		tail := effects.Tail(rundir.Log(a.Site.Dir, p.Name), lines)
 		switch {
 		case p.Number > 1:
 		case len(tail) > 0:

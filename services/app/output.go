@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"pestle/scenarios"
-	"pestle/systems"
+	"pestle/history"
+	"pestle/services"
 	"pestle/workload"
 )
 
@@ -25,8 +25,8 @@ const (
 type link struct{ topic, broker string }
 
 // inTopics returns the effects that are messages.
-func (a *App) inTopics() []scenarios.Effect {
-	return slices.DeleteFunc(slices.Clone(a.effects), func(e scenarios.Effect) bool { return e.Output == "" })
+func (a *App) inTopics() []services.Effect {
+	return slices.DeleteFunc(slices.Clone(a.effects), func(e services.Effect) bool { return e.Output == "" })
 }
 
 // unreadableTopic returns a topic with effects whose reader has no connection, or "".
@@ -41,8 +41,8 @@ func (a *App) unreadableTopic() string {
 }
 
 // readOutput consumes the topic of an effect.
-func (a *App) readOutput(ctx context.Context, effect scenarios.Effect) {
-	positioned := !a.System.Promises().PublisherPositions
+func (a *App) readOutput(ctx context.Context, effect services.Effect) {
+	positioned := a.Brokers.PositionsIdentify()
 	a.readTopic(ctx, effect.Output, func(e workload.Event) {
 		switch e.Kind {
 		case workload.EvDelivery:
@@ -67,16 +67,13 @@ func (a *App) readDeadLetters(ctx context.Context) {
 // readTopic consumes a topic with the system's own client, and calls handle on the main loop.
 func (a *App) readTopic(ctx context.Context, topic string, handle func(workload.Event)) {
 	config := workload.ClientConfig{
-		Name: scenarios.Harness, Topic: topic, Channel: scenarios.OutputChannel, InFlight: outputInFlight, MsgTimeout: int64(outputLease),
-		Certificates: systems.CertificateDir(a.Plan.Target, a.site.Dir), Committed: true,
-	}
-	for _, n := range a.site.Nodes {
-		config.Brokers = append(config.Brokers, workload.Broker{Name: n.Name, Address: n.TCP, Known: n.Known})
+		Name: history.Harness, Topic: topic, Channel: services.OutputChannel, InFlight: outputInFlight, MsgTimeout: int64(outputLease),
+		Committed: true,
 	}
 	var mu sync.Mutex
 	var arrived []workload.Event
 	wake := make(chan struct{}, 1)
-	client, err := a.System.Connect("", config, func(e workload.Event) { // must not block
+	client, err := a.Brokers.Subscribe(config, func(e workload.Event) { // must not block
 		mu.Lock()
 		defer mu.Unlock()
 		e.Delivery.Body = bytes.Clone(e.Delivery.Body)

@@ -4,10 +4,9 @@ import (
 	"testing"
 
 	"pestle/history"
-	"pestle/scenarios"
-	"pestle/services/inputs"
+	"pestle/services"
 	"pestle/services/internal/effects"
-	"pestle/systems"
+	"pestle/services/internal/inputs"
 )
 
 // appWithPending returns an App whose command application.pending prints the given outputs in turn.
@@ -15,10 +14,10 @@ func appWithPending(t *testing.T, outputs ...string) (a *App, notes *[]history.E
 	t.Helper()
 	notes = new([]history.Event)
 	a = &App{background: t.Context(), interrupt: t.Context()}
-	a.spec = &scenarios.Application{Pending: []string{"pending"}, Send: &scenarios.Send{Command: []string{"send"}}}
-	a.Plan.Workload.Application = a.spec
+	a.spec = &services.Application{Pending: []string{"pending"}, Send: &services.Send{Command: []string{"send"}}}
+	a.Plan.Application = a.spec
 	a.Plan.Target.Kind = "redis"
-	a.site.Nodes = []systems.Node{{Endpoints: systems.Endpoints{TCP: "broker:1"}}}
+	a.Site.Nodes = []Node{{TCP: "broker:1"}}
 	a.Runtime = &scriptedRuntime{outputs: outputs}
 	a.Loop.Block = func(work func()) { work() }
 	a.Loop.Note = func(e history.Event) { *notes = append(*notes, e) }

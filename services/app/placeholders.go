@@ -13,9 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/faults"
+	"pestle/internal/processgroup"
 	"pestle/internal/rundir"
-	"pestle/scenarios"
-	"pestle/systems"
+	"pestle/services"
 )
 
 // This file puts a run's addresses and paths into the commands of an application.
@@ -37,32 +37,35 @@ type Place struct {
 	WorkDir string              // replaces the application's directory, unless it is ""
 }
 
+// SharedData is the name of the directory that {data} stands for, among the run's data directories.
+const SharedData = string(faults.Application)
+
 // unbuffered makes Python write each line at once, where Pestle waits for one.
 const unbuffered = "PYTHONUNBUFFERED=1"
 
 // scope holds the values of the placeholders, as one instance sees them. The commands that belong
 // to no instance see them as the instances of application.command do.
 type scope struct {
-	plan    scenarios.Plan
-	site    systems.Site
+	plan    services.Plan
+	site    Site
 	placer  Placer // nil before the run has a host
-	service scenarios.Service
+	service services.Service
 	number  int  // of the instance, from 1
 	spare   bool // the instance is one more than its service has
 }
 
 // scopeOf returns the scope of an instance or, for the zero Process, of the other commands.
-func scopeOf(plan scenarios.Plan, site systems.Site, placer Placer, p scenarios.Process) scope {
-	return scope{plan, site, placer, plan.Workload.Application.Service(p.Service), max(p.Number, 1), p.Spare}
+func scopeOf(plan services.Plan, site Site, placer Placer, p faults.Process) scope {
+	return scope{plan, site, placer, plan.Application.Service(p.Service), max(p.Number, 1), p.Spare}
 }
 
-func (a *App) scope(p scenarios.Process) scope {
+func (a *App) scope(p faults.Process) scope {
 	placer, _ := a.Host.(Placer)
-	return scopeOf(a.Plan, a.site, placer, p)
+	return scopeOf(a.Plan, a.Site, placer, p)
 }
 
 // InstanceCommand returns the command that starts an instance, under a tracer if it needs one.
-func InstanceCommand(plan scenarios.Plan, site systems.Site, placer Placer, p scenarios.Process) systems.Command {
+func InstanceCommand(plan services.Plan, site Site, placer Placer, p faults.Process) processgroup.Invocation {
 	s := scopeOf(plan, site, placer, p)
 	return underTracer(plan, site, p, s.command(s.service.Command))
 }
@@ -70,7 +73,7 @@ func InstanceCommand(plan scenarios.Plan, site systems.Site, placer Placer, p sc
 // FaultScope returns what a command fault knows of the service: the instance that is its target, or
 // the zero Process, that instance's place, and the placeholders that name a process, such as
 // {db.port}. Any goroutine may call it.
-func (a *App) FaultScope(target string) (p scenarios.Process, at Place, values [][2]string) {
+func (a *App) FaultScope(target string) (p faults.Process, at Place, values [][2]string) {
 	p = a.instance(target)
 	s := a.scope(p)
 	values = slices.DeleteFunc(s.values(), func(v [2]string) bool { return !strings.Contains(v[0], ".") })
@@ -78,7 +81,7 @@ func (a *App) FaultScope(target string) (p scenarios.Process, at Place, values [
 }
 
 // place describes instance n of a service. The numbers wrap around.
-func (s scope) place(of scenarios.Service, n int) Place {
+func (s scope) place(of services.Service, n int) Place {
 	if s.placer == nil || of.Instances == 0 {
 		return Place{}
 	}
@@ -90,20 +93,18 @@ func (s scope) place(of scenarios.Service, n int) Place {
 
 // brokerValues lists the placeholders that describe the brokers, if the run has any.
 func (s scope) brokerValues() [][2]string {
-	if s.plan.Target.Absent() {
+	if s.plan.Target.Absent {
 		return nil
 	}
-	nodes := slices.DeleteFunc(slices.Clone(s.site.Nodes), func(n systems.Node) bool { return n.Spare })
+	nodes := slices.DeleteFunc(slices.Clone(s.site.Nodes), func(n Node) bool { return n.Spare })
 	first := (s.number - 1) % len(nodes) // so that the instances do not all start with one broker
 	var addresses []string
 	for _, n := range slices.Concat(nodes[first:], nodes[:first]) {
 		addresses = append(addresses, n.TCP)
 	}
-	release, _ := systems.Installed(s.plan.Target.Kind, s.plan.Target.Version)
-	kind, _ := s.plan.Target.Describe() // the plan is valid
 	return append(addressValues("address", "", addresses[0]), [][2]string{
-		{"addresses", strings.Join(addresses, ",")}, {"http", nodes[first].HTTP}, {"url", cmp.Or(kind.URLPrefix, "tcp://") + addresses[0]},
-		{"topic", s.plan.Workload.Topic}, {"channel", s.plan.Workload.Application.Channel}, {"output", s.plan.OutputTopic()}, {"release", release},
+		{"addresses", strings.Join(addresses, ",")}, {"http", nodes[first].HTTP}, {"url", cmp.Or(s.plan.Target.URLPrefix, "tcp://") + addresses[0]},
+		{"topic", s.plan.Workload.Topic}, {"channel", s.plan.Application.Channel}, {"output", s.plan.OutputTopic()}, {"release", s.site.Release},
 	}...)
 }
 
@@ -114,9 +115,9 @@ func addressValues(name, prefix, address string) [][2]string {
 
 // values lists the placeholders by name.
 func (s scope) values() [][2]string {
-	a := s.plan.Workload.Application
+	a := s.plan.Application
 	list := append(s.brokerValues(), [][2]string{
-		{"instance", strconv.Itoa(s.number)}, {"data", filepath.Clean(rundir.Data(s.site.Dir, string(faults.Application)))}, {"here", a.Dir},
+		{"instance", strconv.Itoa(s.number)}, {"data", filepath.Clean(rundir.Data(s.site.Dir, SharedData))}, {"here", a.Dir},
 	}...)
 	addPlace := func(name string, at Place) {
 		list = append(list, addressValues(name+".listen", name+".", at.Address)...)
@@ -151,9 +152,9 @@ func (s scope) expand(text string) string { return Replacer(s.values()).Replace(
 
 // command replaces the placeholders in a command. The values are also in its environment:
 // {db.port} is PESTLE_APP_DB_PORT.
-func (s scope) command(words []string) systems.Command {
-	a, own, values := s.plan.Workload.Application, s.place(s.service, s.number), s.values()
-	c := systems.Command{Dir: cmp.Or(own.WorkDir, a.Dir), User: own.User, Env: slices.Clone(own.Env), StopSignal: unix.SignalNum(s.service.StopSignal)}
+func (s scope) command(words []string) processgroup.Invocation {
+	a, own, values := s.plan.Application, s.place(s.service, s.number), s.values()
+	c := processgroup.Invocation{Dir: cmp.Or(own.WorkDir, a.Dir), User: own.User, Env: slices.Clone(own.Env), StopSignal: unix.SignalNum(s.service.StopSignal)}
 	if s.plan.Compose != nil { // the image has its own
 		c.Dir = ""
 	}

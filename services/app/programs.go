@@ -9,15 +9,15 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/scenarios"
+	"pestle/faults"
+	"pestle/services"
 	"pestle/services/internal/effects"
-	"pestle/systems"
 )
 
 // CheckPrograms returns an error if a command of the plan's service cannot be started on this
-// machine.
-func CheckPrograms(plan scenarios.Plan) error {
-	a := plan.Workload.Application
+// machine. release is as in Site.
+func CheckPrograms(plan services.Plan, release string) error {
+	a := plan.Application
 	if a == nil || a.Builtin != "" {
 		return nil
 	}
@@ -27,7 +27,7 @@ func CheckPrograms(plan scenarios.Plan) error {
 	if err := checkNoContainerCommand(a); err != nil {
 		return err
 	}
-	site := systems.Site{Dir: "/", Nodes: []systems.Node{{Endpoints: systems.Endpoints{TCP: "127.0.0.1:1"}}}}
+	site := Site{Dir: "/", Release: release, Nodes: []Node{{TCP: "127.0.0.1:1"}}}
 	commands := map[string][]string{"prepare": a.Prepare, "invariant": a.Invariant, "pending": a.Pending, "dead_letters.command": a.DeadLetterCommand()}
 	for _, e := range plan.Effects() {
 		commands[strings.TrimPrefix(effects.CommandKey(e), "application.")] = e.List
@@ -52,7 +52,7 @@ func CheckPrograms(plan scenarios.Plan) error {
 		if len(commands[key]) == 0 {
 			continue
 		}
-		name := scopeOf(plan, site, nil, scenarios.Process{}).expand(commands[key][0])
+		name := scopeOf(plan, site, nil, faults.Process{}).expand(commands[key][0])
 		if strings.Contains(name, "/") && len(a.Prepare) > 0 && key != "prepare" { // which may build it
 			continue
 		}

@@ -10,10 +10,10 @@ import (
 	"os"
 	"time"
 
+	"pestle/faults"
 	"pestle/internal/runclock"
 	"pestle/internal/rundir"
 	"pestle/internal/wait"
-	"pestle/scenarios"
 )
 
 // This file finds out when an instance of an application is ready.
@@ -25,7 +25,7 @@ const (
 
 // readiness returns the check for an instance's next start, or nil if it has none, and the time in
 // which the check must pass. The state machine judges the time that a restart takes.
-func (a *App) readiness(p scenarios.Process, first bool) (check wait.Check, within time.Duration) {
+func (a *App) readiness(p faults.Process, first bool) (check wait.Check, within time.Duration) {
 	s := a.scope(p)
 	if s.service.Ready == nil {
 		check = a.Runtime.Health(p.Name)
@@ -55,7 +55,7 @@ func (a *App) healthyWithin() time.Duration {
 
 // holdForLog makes time pass normally if an instance is ready by a line that comes through a
 // container engine, where the clock cannot see it.
-func (a *App) holdForLog(p scenarios.Process) (release func()) {
+func (a *App) holdForLog(p faults.Process) (release func()) {
 	if ready := a.scope(p).service.Ready; a.Plan.Compose != nil && ready != nil && ready.Log != "" {
 		return runclock.Hold()
 	}
@@ -72,7 +72,7 @@ func (a *App) scenarioCheck(s scope, name string, first bool) wait.Check {
 		return httpCheck(s.expand(ready.HTTP))
 	case ready.Log != "":
 		// A container may be running before its first start is asked for, so its whole log counts.
-		return logCheck(rundir.Log(a.site.Dir, name), a.Runtime.Quoted(s.expand(ready.Log)), first)
+		return logCheck(rundir.Log(a.Site.Dir, name), a.Runtime.Quoted(s.expand(ready.Log)), first)
 	}
 	command := s.command(ready.Command)
 	return func(ctx context.Context) error {

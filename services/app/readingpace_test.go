@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 func TestATopicOfEffectsIsCheckedRarelyUntilAQuietWaitEnds(t *testing.T) {
@@ -12,8 +12,8 @@ func TestATopicOfEffectsIsCheckedRarelyUntilAQuietWaitEnds(t *testing.T) {
 		"a sign of work":      (*App).keepExact,
 		"the end of the wait": func(a *App) { a.allowCoarse(false) },
 	} {
-		a := &App{spec: &scenarios.Application{}}
-		a.Plan.Standard = &scenarios.Standard{Time: scenarios.TimeSkipped}
+		a := &App{spec: &services.Application{}}
+		a.Plan.Standard = &services.Standard{Time: services.TimeSkipped}
 		a.reading.stirred = make(chan struct{}, 1)
 		a.clock = clock{coarse: true, exactTime: time.Hour, exactUntil: time.Now().Add(-time.Minute)}
 		if pause := a.nextPause(0, false); pause < time.Minute {

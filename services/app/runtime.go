@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"pestle/faults"
+	"pestle/internal/processgroup"
 	"pestle/internal/secret"
 	"pestle/internal/wait"
-	"pestle/scenarios"
-	"pestle/systems"
+	"pestle/services"
 )
 
 const (
@@ -27,7 +27,7 @@ const (
 type Runtime interface {
 	// Exec runs a command to its end beside a process. If the command fails, complaint is the
 	// output that says why.
-	Exec(ctx context.Context, process string, c systems.Command) (stdout, complaint []byte, err error)
+	Exec(ctx context.Context, process string, c processgroup.Invocation) (stdout, complaint []byte, err error)
 
 	// FaultRunner returns the function that runs the programs of command faults, or nil if the
 	// host cannot run them.
@@ -45,7 +45,7 @@ type Runtime interface {
 	PeerAt(address string) (process, name string)
 
 	// OutsideEffects returns a line for each call that the pattern of an effect selects, oldest first.
-	OutsideEffects(scenarios.CallPattern) []byte
+	OutsideEffects(services.CallPattern) []byte
 
 	// OutsideRefusals returns a sentence for each service and outside host whose calls get no answer.
 	OutsideRefusals() []string
@@ -56,10 +56,10 @@ type Runtime interface {
 
 // FaultRunner runs one program of a command fault to its end or to the fault's timeout, and appends
 // its output to log. kill ends what the program has left running, and is never nil.
-type FaultRunner func(ctx context.Context, f faults.Fault, c systems.Command, log *os.File) (kill func(), err error)
+type FaultRunner func(ctx context.Context, f faults.Fault, c processgroup.Invocation, log *os.File) (kill func(), err error)
 
 // RuntimeOf returns the Runtime of a host.
-func RuntimeOf(plan scenarios.Plan, host Host, secrets *secret.Hider) Runtime {
+func RuntimeOf(plan services.Plan, host Host, secrets *secret.Hider) Runtime {
 	if project, ok := host.(Project); ok {
 		return containers{Hider: secrets, project: project}
 	}
@@ -88,7 +88,7 @@ func (e *CommandError) Error() string {
 func (e *CommandError) Unwrap() error { return e.cause }
 
 // outputOf runs a command beside a process, and returns its standard output or a *CommandError.
-func outputOf(ctx context.Context, r Runtime, process string, c systems.Command, limit time.Duration) ([]byte, error) {
+func outputOf(ctx context.Context, r Runtime, process string, c processgroup.Invocation, limit time.Duration) ([]byte, error) {
 	ctx, cancel := wait.WithTimeoutCause(ctx, limit, fmt.Errorf("still running after %v", limit))
 	defer cancel()
 	stdout, complaint, err := r.Exec(ctx, process, c)

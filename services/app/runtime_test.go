@@ -10,9 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"pestle/internal/processgroup"
 	"pestle/internal/secret"
-	"pestle/scenarios"
-	"pestle/systems"
+	"pestle/services"
 )
 
 // fakeProject is a project in which every command prints a secret and fails.
@@ -22,7 +22,7 @@ type fakeProject struct {
 	failure error
 }
 
-func (fakeProject) Exec(_ context.Context, _ string, _ systems.Command, stdout, _ io.Writer) error {
+func (fakeProject) Exec(_ context.Context, _ string, _ processgroup.Invocation, stdout, _ io.Writer) error {
 	fmt.Fprintln(stdout, "wrong\npassword hunter2")
 	return errors.New("exit status 3")
 }
@@ -30,13 +30,13 @@ func (fakeProject) Exec(_ context.Context, _ string, _ systems.Command, stdout, 
 func (p fakeProject) Failure() error { return p.failure }
 
 func TestAFailedCommandIsQuoted(t *testing.T) {
-	command := systems.Command{Args: []string{"sh", "-c", "echo rows; echo no table for hunter2 >&2; exit 3"}}
+	command := processgroup.Invocation{Args: []string{"sh", "-c", "echo rows; echo no table for hunter2 >&2; exit 3"}}
 	secrets := secret.NewHider([]secret.Known{{Value: "hunter2"}}, "")
 	for host, want := range map[Host]string{
 		nil:           "failed: exit status 3: no table for REDACTED",
 		fakeProject{}: "failed: exit status 3: wrong password REDACTED",
 	} {
-		_, err := outputOf(t.Context(), RuntimeOf(scenarios.Plan{}, host, secrets), "application-1", command, time.Hour)
+		_, err := outputOf(t.Context(), RuntimeOf(services.Plan{}, host, secrets), "application-1", command, time.Hour)
 		if !strings.HasSuffix(fmt.Sprint(err), want) {
 			t.Errorf("with %T: got %v, want the ending %q", host, err, want)
 		}
@@ -56,7 +56,7 @@ func TestWaitForABrokerThatStaysAway(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			err := RuntimeOf(scenarios.Plan{}, c.host, nil).AwaitBroker(t.Context(), func(context.Context) error { return io.EOF })
+			err := RuntimeOf(services.Plan{}, c.host, nil).AwaitBroker(t.Context(), func(context.Context) error { return io.EOF })
 			if !errors.Is(err, c.want) {
 				t.Errorf("%s: got %v, want %v", name, err, c.want)
 			}

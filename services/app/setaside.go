@@ -12,11 +12,9 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/appnote"
+	"pestle/internal/processgroup"
 	"pestle/internal/wait"
-	"pestle/scenarios"
 	"pestle/services/internal/setaside"
-	"pestle/services/trials"
-	"pestle/systems"
 )
 
 // This file records what a service promises, and where the inputs without an effect are.
@@ -31,7 +29,7 @@ func (a *App) notePromises() {
 	for _, class := range appnote.Classes() {
 		a.note(appnote.Promised{Class: class, Promises: strings.Join(a.Plan.PromisesFor(class), " ")})
 	}
-	for _, p := range scenarios.Cast(a.Plan) {
+	for _, p := range a.Plan.Cast() {
 		if p.Store && p.Role == faults.Application {
 			a.note(appnote.Store{Process: p.Name})
 		}
@@ -101,22 +99,17 @@ func (a *App) gatherEvidence() setaside.Evidence {
 	return e
 }
 
-// searchBrokers searches brokers that hold only this run's data. It asks each, because they may not share it.
+// searchBrokers searches brokers that hold only this run's data.
 func (a *App) searchBrokers(e *setaside.Evidence, idsIn func([]byte) []string) {
-	locator, ok := a.System.(systems.Locator)
-	if !ok || a.Plan.Target.Existing() {
+	if a.Plan.Target.Existing {
 		return
 	}
 	ctx, cancel := wait.WithTimeout(a.background, locateWithin)
 	defer cancel()
-	complete := true
-	for _, n := range a.Cluster.Members() {
-		found, err := locator.Locate(ctx, n, idsIn)
-		e.Found = append(e.Found, found...)
-		complete = complete && err == nil
-	}
+	found, complete := a.Brokers.Locate(ctx, idsIn)
+	e.Found = append(e.Found, found...)
 	if complete {
-		e.Searched = append(e.Searched, trials.BrokerTitle(a.Plan.Target))
+		e.Searched = append(e.Searched, a.Plan.Target.Title)
 	}
 }
 
@@ -129,7 +122,7 @@ func (a *App) searchFiles(e *setaside.Evidence) {
 			continue
 		}
 		read[file] = true
-		content, err := outputOf(a.background, a.Runtime, sign.Instance, systems.Command{Args: []string{"cat", sign.Path}}, locateWithin)
+		content, err := outputOf(a.background, a.Runtime, sign.Instance, processgroup.Invocation{Args: []string{"cat", sign.Path}}, locateWithin)
 		if err != nil {
 			continue // the sign stays a doubt
 		}
@@ -140,7 +133,7 @@ func (a *App) searchFiles(e *setaside.Evidence) {
 		}
 		for _, record := range records {
 			for _, id := range a.reading.ledger.SoughtIn(record) {
-				e.Found = append(e.Found, systems.Location{Input: id, Where: sign.Where, Failed: true, Name: filepath.Base(sign.Path), Record: string(record)})
+				e.Found = append(e.Found, setaside.Location{Input: id, Where: sign.Where, Failed: true, Name: filepath.Base(sign.Path), Record: string(record)})
 			}
 		}
 	}

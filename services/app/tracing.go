@@ -9,13 +9,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"pestle/faults"
 	"pestle/internal/appnote"
+	"pestle/internal/processgroup"
 	"pestle/internal/runclock"
 	"pestle/internal/tracer"
-	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/internal/steps"
 	"pestle/services/trials"
-	"pestle/systems"
 	"pestle/workload"
 )
 
@@ -37,7 +38,7 @@ type tracing struct {
 
 // Traced returns the command line that starts an instance under a tracer, or nil if it needs none.
 // Of the site, it uses only Program and Dir.
-func Traced(plan scenarios.Plan, site systems.Site, p scenarios.Process, args []string) []string {
+func Traced(plan services.Plan, site Site, p faults.Process, args []string) []string {
 	if p.Store && runclock.Active() { // the launcher makes the times of its files follow the clock
 		return append([]string{site.Program, "workload", "trace", "--clock-only", "--"}, args...)
 	}
@@ -48,7 +49,7 @@ func Traced(plan scenarios.Plan, site systems.Site, p scenarios.Process, args []
 }
 
 // underTracer returns an instance's command, under a tracer if the plan has standard faults.
-func underTracer(plan scenarios.Plan, site systems.Site, p scenarios.Process, c systems.Command) systems.Command {
+func underTracer(plan services.Plan, site Site, p faults.Process, c processgroup.Invocation) processgroup.Invocation {
 	args := Traced(plan, site, p, c.Args)
 	if args == nil {
 		return c
@@ -68,7 +69,7 @@ func (a *App) startTracing() (err error) {
 	}
 	note := func(n appnote.Note) { a.post(a.background, func() { a.note(n) }) }
 	a.tracing.watcher, err = steps.Listen(steps.Config{
-		Dir: a.site.Dir, NameOf: a.nameOfPeer, Note: note,
+		Dir: a.Site.Dir, NameOf: a.nameOfPeer, Note: note,
 		FindIDs:  func(data []byte) []string { return sentIDs(a.spec.Input, data, a.tracing.requested.Load()) },
 		Handled:  func(instance, id string) { note(appnote.Handled{Instance: instance, Input: id}) },
 		Untraced: func(instance, why string) { note(appnote.Untraced{Instance: instance, Why: why}) },
@@ -100,11 +101,11 @@ func sentIDs(input workload.Input, data []byte, requested uint64) (ids []string)
 // name, because a step must stay the same when a client moves to another one.
 func (a *App) nameOfPeer(address string) string {
 	process, name := a.Runtime.PeerAt(address)
-	isBroker := slices.ContainsFunc(a.site.Nodes, func(n systems.Node) bool {
+	isBroker := slices.ContainsFunc(a.Site.Nodes, func(n Node) bool {
 		return n.Name == process || n.TCP == address || n.HTTP == address
 	})
 	if isBroker {
-		return trials.BrokerTitle(a.Plan.Target)
+		return a.Plan.Target.Title
 	}
 	return name
 }

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file chooses the effects that a run checks beside the best one, and names them.
@@ -69,7 +69,7 @@ func (e Effect) plainName() string {
 
 // resourceOf returns the last fixed part of the path in a pattern of calls, or else its host.
 func resourceOf(pattern string) string {
-	if scenarios.CallPattern(pattern).IsMail() {
+	if services.CallPattern(pattern).IsMail() {
 		return "mail"
 	}
 	_, url, _ := strings.Cut(pattern, " ")

@@ -8,16 +8,21 @@ import (
 	"strings"
 
 	"pestle/internal/curl"
-	"pestle/scenarios"
 )
 
 // This file reads the values of pestle init --example.
+
+// Preparation is a command that runs with the image, variables and volumes of a Compose service.
+type Preparation struct {
+	Service string
+	Command []string
+}
 
 // Example is one piece of work. Exactly one of Request, Command and Topic is set.
 type Example struct {
 	IDForms []string // the forms of {id} to try, in order
 
-	Prepare []scenarios.ServiceCommand // these run once, before the services start
+	Prepare []Preparation // these run once, before the services start
 
 	Before  []curl.Request
 	Request *curl.Request
@@ -145,7 +150,7 @@ func (e *Example) setCommand(words []string, isInput bool) error {
 	case hasID:
 		return errors.New("a command before the last example runs only once, so it cannot have {id}")
 	default:
-		e.Prepare = append(e.Prepare, scenarios.ServiceCommand{Service: words[0], Command: words[1:]})
+		e.Prepare = append(e.Prepare, Preparation{Service: words[0], Command: words[1:]})
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"pestle/internal/appnote"
-	"pestle/systems/target"
+	"pestle/services"
 )
 
 // shop is a World with an API and a worker, in virtual time. Both run statements on a real database, in
@@ -121,8 +121,8 @@ func (*shop) EndSample(string)                                      {}
 
 func (*shop) ExecSender(context.Context, []string) ([]byte, error) { return nil, errors.ErrUnsupported }
 func (*shop) Publish(context.Context, uint64, string) error        { return errors.ErrUnsupported }
-func (*shop) Subscribe(context.Context, string) (target.Names, func() []string, error) {
-	return target.Names{}, nil, errors.ErrUnsupported
+func (*shop) Subscribe(context.Context, string) (services.Names, func() []string, error) {
+	return services.Names{}, nil, errors.ErrUnsupported
 }
 
 const (

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"pestle/internal/appnote"
-	"pestle/systems/target"
+	"pestle/services"
 )
 
 // Task is what Follow must know of a project.
@@ -42,7 +42,7 @@ type World interface {
 	// Publish sends a message to the example's topic.
 	Publish(ctx context.Context, number uint64, body string) error
 	// Subscribe begins to read a topic. The function returns the messages so far.
-	Subscribe(ctx context.Context, name string) (target.Names, func() []string, error)
+	Subscribe(ctx context.Context, name string) (services.Names, func() []string, error)
 	// Calls returns the calls to outside hosts so far.
 	Calls() []Call
 	// Exits returns how often a service has exited by itself.
@@ -102,7 +102,7 @@ type Effect struct {
 	Service string // where Command runs
 	Command []string
 	Calls   string
-	Topic   target.Names
+	Topic   services.Names
 
 	rank          int    // lower for an effect that says more about the work
 	failed        bool   // it only shows that a job library has given the work up

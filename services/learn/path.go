@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"pestle/internal/appnote"
-	"pestle/systems/target"
+	"pestle/services"
 )
 
 // This file turns what the tracers have seen into a path.
@@ -110,7 +110,7 @@ func (f *follower) publishedTo() (list []Effect) {
 		for _, name := range topicName.FindAllString(header, -1) {
 			isVerb := name == strings.ToUpper(name) && strings.HasSuffix(name, "PUB")
 			if len(list) < most && !isVerb && name != f.Example.Topic && !strings.HasPrefix(name, "producer-") {
-				list = append(list, Effect{What: "a message in " + name, Topic: target.Names{Topic: name}, rank: rankMessage})
+				list = append(list, Effect{What: "a message in " + name, Topic: services.Names{Topic: name}, rank: rankMessage})
 			}
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file says what an idempotency key promises.
@@ -25,7 +25,7 @@ const (
 	keyLife           = 24 * time.Hour  // as with Stripe
 )
 
-var reusedKeyResponse = scenarios.OutsideResponse{
+var reusedKeyResponse = services.OutsideResponse{
 	Status: http.StatusBadRequest,
 	Body:   `{"error":{"type":"idempotency_error","message":"This idempotency key was first used with other parameters."}}`,
 }

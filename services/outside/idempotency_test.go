@@ -6,13 +6,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 func TestAKeyExpiresCountingFromItsFirstCall(t *testing.T) {
 	for name, life := range map[string]time.Duration{"MessageDeduplicationId": 5 * time.Minute, "idempotency_key": 24 * time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t, Options{Effects: []scenarios.CallPattern{"POST *"}})
+			w := newWorld(t, Options{Effects: []services.CallPattern{"POST *"}})
 			for call, want := range []int{1, 1, 2, 2} {
 				w.request("POST http://pay.example/", `{"`+name+`": "k"}`)
 				if got := w.effects(); got != want {
@@ -34,7 +34,7 @@ func TestAKeyWithOtherParametersIsRefused(t *testing.T) {
 		"another boundary":      {key, "--xx a", parts + "xx", "--yy a", parts + "yy", "200"},
 		"a queue's other value": {"MessageDeduplicationId", "at=1", form, "at=2", form, "200"},
 	} {
-		w := newWorld(t, Options{Effects: []scenarios.CallPattern{"POST *"}})
+		w := newWorld(t, Options{Effects: []services.CallPattern{"POST *"}})
 		w.request("POST http://pay.example/", test.first, test.header, "k", "Content-Type", test.firstType)
 		got := w.request("POST http://pay.example/", test.second, test.header, "k", "Content-Type", test.secondType)
 		if !strings.HasPrefix(got, test.status) {

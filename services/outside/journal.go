@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode"
 
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file records the calls.
@@ -23,7 +23,7 @@ const (
 // Call is one HTTP request or one mail.
 type Call struct {
 	Service string // the service that made it, or "" for a client of Pestle's
-	Method  string // scenarios.MailMethod for a mail
+	Method  string // services.MailMethod for a mail
 	Host    string // in lower case, without a port
 	Path    string // decoded, without the query; "" for a mail
 	Text    string // the decoded URL, headers and body, on one line; it can have secrets
@@ -43,9 +43,9 @@ type firstCall struct {
 type journal struct {
 	mu       sync.Mutex
 	calls    []Call
-	kept     int                              // the size of their texts
-	listings map[scenarios.CallPattern][]byte // for each of Options.Effects
-	issued   int                              // the number of ids
+	kept     int                             // the size of their texts
+	listings map[services.CallPattern][]byte // for each of Options.Effects
+	issued   int                             // the number of ids
 	first    map[operation]firstCall
 }
 
@@ -90,7 +90,7 @@ func (s *StandIn) Calls() []Call {
 
 // Effects returns the text of each call that one of Options.Effects selects on a line of its own, oldest
 // first. It omits the repeats of a remembered idempotency key. The caller must not change the result.
-func (s *StandIn) Effects(pattern scenarios.CallPattern) []byte {
+func (s *StandIn) Effects(pattern services.CallPattern) []byte {
 	if s == nil {
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file plays the engine's machine, through whose published ports some services reach each other.
@@ -26,7 +26,7 @@ func (s *StandIn) mustAnswer(r route) bool {
 	for _, response := range s.options.Responses {
 		patterns = append(patterns, response.To)
 	}
-	return slices.ContainsFunc(patterns, func(p scenarios.CallPattern) bool {
+	return slices.ContainsFunc(patterns, func(p services.CallPattern) bool {
 		if p.IsMail() {
 			return slices.Contains(mailPorts, r.port) || slices.Contains(secureMailPorts, r.port)
 		}

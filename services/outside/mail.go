@@ -18,7 +18,7 @@ import (
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
 
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file accepts mail.
@@ -72,8 +72,8 @@ func (m *mailSession) Data(r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	text := oneLine(scenarios.MailMethod, m.from.host, strings.Join(m.envelope, " "), mailText(message))
-	m.journal.record(Call{Service: m.from.service, Method: scenarios.MailMethod, Host: m.from.host, Text: text}, keyTerms{})
+	text := oneLine(services.MailMethod, m.from.host, strings.Join(m.envelope, " "), mailText(message))
+	m.journal.record(Call{Service: m.from.service, Method: services.MailMethod, Host: m.from.host, Text: text}, keyTerms{})
 	return nil
 }
 

@@ -23,13 +23,13 @@ import (
 	"strings"
 	"sync"
 
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // Options configures a StandIn.
 type Options struct {
-	Responses []scenarios.OutsideResponse
-	Effects   []scenarios.CallPattern // each selects the calls of one listing; see StandIn.Effects
+	Responses []services.OutsideResponse
+	Effects   []services.CallPattern  // each selects the calls of one listing; see StandIn.Effects
 	ServiceAt func(netip.Addr) string // names the service that has an address, or returns ""
 	TrustDir  string                  // where the services find PEMFile and JavaFile; only messages use it
 
@@ -70,7 +70,7 @@ func New(o Options) (*StandIn, error) {
 		return nil, err
 	}
 	s := &StandIn{options: o, authority: authority, webQueue: newQueue(), mailQueue: newQueue()}
-	s.journal.listings = map[scenarios.CallPattern][]byte{}
+	s.journal.listings = map[services.CallPattern][]byte{}
 	for _, pattern := range o.Effects {
 		s.journal.listings[pattern] = nil
 	}

@@ -24,7 +24,7 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 var worker = netip.MustParseAddr("10.0.0.2")
@@ -137,7 +137,7 @@ func TestAnyHostAndPortAnswers(t *testing.T) {
 }
 
 func TestTheFirstMatchingResponseApplies(t *testing.T) {
-	w := newWorld(t, Options{Responses: []scenarios.OutsideResponse{
+	w := newWorld(t, Options{Responses: []services.OutsideResponse{
 		{To: "POST pay.example/v1/charges", Status: 201, Body: "ch_{new_id}", Headers: map[string]string{"Location": "/{new_id}"}},
 		{To: "* pay.example", Status: 404},
 	}})
@@ -171,7 +171,7 @@ func TestAnIDIsFoundAnywhereInARequest(t *testing.T) {
 		"form":       {body: "id=order%2D7", headers: []string{"Content-Type", form}},
 		"compressed": {body: gzipped("id=order%2D7"), headers: []string{"Content-Type", form, "Content-Encoding", "gzip"}},
 	} {
-		w := newWorld(t, Options{Effects: []scenarios.CallPattern{"POST pay.example"}})
+		w := newWorld(t, Options{Effects: []services.CallPattern{"POST pay.example"}})
 		w.request("POST http://pay.example"+r.url, r.body, r.headers...)
 		if listing := w.listing(); w.effects() != 1 || !bytes.Contains(listing, []byte("order-7")) {
 			t.Errorf("%s: the listing is %q, want one line with order-7", name, listing)
@@ -204,7 +204,7 @@ func TestCallsWithOneKeyAreOneEffect(t *testing.T) {
 		"in JSON":       {body: `{"idempotency_key": 7}`, effects: 1},
 		"in a form":     {body: "ClientToken=k", headers: []string{"Content-Type", form}, effects: 1},
 	} {
-		w := newWorld(t, Options{Effects: []scenarios.CallPattern{"POST pay.example/charges"}})
+		w := newWorld(t, Options{Effects: []services.CallPattern{"POST pay.example/charges"}})
 		w.request("POST http://pay.example/customers", test.body, test.headers...)
 		first := w.request("POST http://pay.example/charges", test.body, test.headers...)
 		second := w.request("POST http://pay.example/charges", test.body, test.headers...)
@@ -317,7 +317,7 @@ func (w *world) sendMail(port string, auth smtp.Auth) error {
 
 func TestMailIsAccepted(t *testing.T) {
 	for port, auth := range map[string]smtp.Auth{"25": smtp.CRAMMD5Auth("a", "b"), "465": smtp.PlainAuth("", "a", "b", "mail.example"), "587": login{}} {
-		w := newWorld(t, Options{Effects: []scenarios.CallPattern{"MAIL *"}})
+		w := newWorld(t, Options{Effects: []services.CallPattern{"MAIL *"}})
 		if err := w.sendMail(port, auth); err != nil {
 			t.Errorf("port %s: %v", port, err)
 		}
@@ -420,12 +420,12 @@ func TestANilStandInHasNothing(t *testing.T) {
 
 func TestAPublishedPortWhoseCallsAreEffectsIsNotRelayed(t *testing.T) {
 	const machine = "host.docker.internal"
-	for pattern, want := range map[scenarios.CallPattern][]uint16{
+	for pattern, want := range map[services.CallPattern][]uint16{
 		"POST " + machine + "/charge": nil,
 		"POST api.example/charge":     {1025, 8000},
 		"MAIL *":                      {8000},
 	} {
-		s := &StandIn{options: Options{Effects: []scenarios.CallPattern{pattern}, MachineNames: []string{machine}, Published: []uint16{1025, 8000}}}
+		s := &StandIn{options: Options{Effects: []services.CallPattern{pattern}, MachineNames: []string{machine}, Published: []uint16{1025, 8000}}}
 		relayed := slices.DeleteFunc([]uint16{1025, 8000}, func(port uint16) bool { return !s.isPublished(route{host: machine, port: port}) })
 		if !slices.Equal(relayed, want) {
 			t.Errorf("%s: the ports %v are relayed, want %v", pattern, relayed, want)

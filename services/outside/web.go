@@ -19,14 +19,14 @@ import (
 	"strconv"
 	"strings"
 
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file answers HTTP requests.
 
 const newID = "{new_id}"
 
-var defaultResponse = scenarios.OutsideResponse{Status: http.StatusOK, Body: `{"id":"` + newID + `","status":"succeeded","ok":true,"success":true}`}
+var defaultResponse = services.OutsideResponse{Status: http.StatusOK, Body: `{"id":"` + newID + `","status":"succeeded","ok":true,"success":true}`}
 
 // omittedHeaders hold secrets, or numbers that could be taken for the id of an input.
 var omittedHeaders = regexp.MustCompile(`(?i)^(accept.*|(proxy-)?authorization|baggage|connection|content-(encoding|length|type)|cookie|.*date|expect|keep-alive|.*time(stamp)?|.*trace.*|.*user-agent|.*version|.*api-?key|.*telemetry|.*retry.*|amz-sdk-.*|x-stainless-.*)$`)
@@ -63,7 +63,7 @@ func (s *StandIn) answer(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	response := defaultResponse
-	matches := func(o scenarios.OutsideResponse) bool { return o.To.Matches(call.Method, call.Host, call.Path) }
+	matches := func(o services.OutsideResponse) bool { return o.To.Matches(call.Method, call.Host, call.Path) }
 	if i := slices.IndexFunc(s.options.Responses, matches); i >= 0 {
 		response = s.options.Responses[i]
 	}
@@ -79,7 +79,7 @@ func readAll(r io.Reader) ([]byte, error) {
 	return body, err
 }
 
-func respond(w http.ResponseWriter, response scenarios.OutsideResponse, id string) {
+func respond(w http.ResponseWriter, response services.OutsideResponse, id string) {
 	body := []byte(strings.ReplaceAll(response.Body, newID, id))
 	if json.Valid(body) {
 		w.Header().Set("Content-Type", "application/json")

@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"pestle/internal/appnote"
-	"pestle/services/inputs"
+	"pestle/services/internal/inputs"
 )
 
 // This file says what a long wait is waiting for.
@@ -28,7 +28,7 @@ type announcement struct {
 }
 
 // Wait returns the long wait in progress once it has lasted a minute, and otherwise the zero Wait. r may be nil.
-func (r *Runner) Wait() Wait {
+func (r *runner) Wait() Wait {
 	if r == nil || r.announced.wait == nil {
 		return Wait{}
 	}

@@ -5,7 +5,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file lets a fault meet a backlog, which a service may take up as one batch.
@@ -25,7 +25,7 @@ type backlogs struct{ *bench }
 
 // crashTrials returns the kills before the key calls.
 func (bl *backlogs) crashTrials() (list []*trial) {
-	if !bl.plan.Standard.Has(scenarios.StandardSteps) {
+	if !bl.plan.Standard.Has(services.StandardSteps) {
 		return nil
 	}
 	for _, s := range bl.handlerSteps() {
@@ -39,7 +39,7 @@ func (bl *backlogs) crashTrials() (list []*trial) {
 
 // errorTrials returns the failures of the key calls.
 func (bl *backlogs) errorTrials() (list []*trial) {
-	if !bl.plan.Standard.Has(scenarios.StandardCalls) {
+	if !bl.plan.Standard.Has(services.StandardCalls) {
 		return nil
 	}
 	for _, s := range bl.handlerSteps() {

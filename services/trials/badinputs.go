@@ -3,7 +3,7 @@ package trials
 import (
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 	"pestle/workload"
 )
 
@@ -26,13 +26,13 @@ type badInputs struct{ *bench }
 // follow the empty one, which may then stay in the queue and hide what a later one does. So it comes last.
 func (bi *badInputs) badInputTrials() []*trial {
 	const withoutBody = "GET" // ring 0 does not import net/http
-	if a := bi.plan.Workload.Application; a.OwnInputs() && a.Send.HTTP != nil && a.Send.HTTP.Method == withoutBody {
+	if a := bi.plan.Application; a.OwnInputs() && a.Send.HTTP != nil && a.Send.HTTP.Method == withoutBody {
 		return nil
 	}
 	empty := bi.alone("input/empty", "an empty input", workload.Empty, workload.Blank)
 	damaged := bi.alone("input/damaged", "a damaged input", workload.Damaged, workload.Damaged)
 	list := []*trial{damaged}
-	if bi.plan.Standard.Has(scenarios.StandardBacklogs) && len(bi.fleet.workers()) > 0 {
+	if bi.plan.Standard.Has(services.StandardBacklogs) && len(bi.fleet.workers()) > 0 {
 		list = append(list, bi.inBacklog())
 	}
 	return append(list, empty)
@@ -56,7 +56,7 @@ func (bi *badInputs) alone(name, what string, first, second workload.Malformed) 
 // nil if there is nothing to count. A sweep may bring the input back long after it was dropped.
 func (t *trial) followAttempts(w *watch) task {
 	isKept := t.done && t.traffic.malformed != string(history.Fail)
-	if !isKept || len(t.tracer.calls.attempts) == 0 || !t.plan.Standard.Has(scenarios.StandardPoison) {
+	if !isKept || len(t.tracer.calls.attempts) == 0 || !t.plan.Standard.Has(services.StandardPoison) {
 		return nil
 	}
 	isOver := func() bool { return t.recovery.stalled || w.hasSeenEnough() || w.overSilently() }
@@ -83,7 +83,7 @@ func (w *watch) mayNeverEnd() bool {
 // seesDrops reports whether a message that has left the brokers' backlog is gone. A queue that the service has
 // declared may pass it on to a queue for retries.
 func (b *bench) seesDrops() bool {
-	return !b.plan.Workload.Application.OwnInputs() && !b.plan.Target.Adopted && !b.plan.Target.Existing()
+	return !b.plan.Application.OwnInputs() && !b.plan.Target.Adopted && !b.plan.Target.Existing
 }
 
 // untilDropped returns the task that lasts until the watch is over, or until nothing can bring the malformed
@@ -123,7 +123,7 @@ func (bi *badInputs) inBacklog() *trial {
 // sendBadInput returns the task that sends a malformed input, and then a good one with each key. If the
 // first body is refused, as an empty one is by NSQ, the second takes its place.
 func (t *trial) sendBadInput(first, second workload.Malformed) task {
-	a := t.plan.Workload.Application
+	a := t.plan.Application
 	arrived := func() bool { // a service that refuses a request has seen it
 		return t.traffic.malformed == string(history.Ack) || t.traffic.malformed != "" && a.OwnInputs() && a.Send.HTTP != nil
 	}

@@ -3,14 +3,14 @@ package trials
 import (
 	"pestle/history/random"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
-	"pestle/services/inputs"
+	"pestle/services"
+	"pestle/services/internal/inputs"
 )
 
 // bench is what all trials of a run work with.
 type bench struct {
 	world  World
-	plan   scenarios.Plan
+	plan   services.Plan
 	inputs *inputs.Record
 	steps  stepList
 
@@ -22,7 +22,7 @@ type bench struct {
 	recovery *recovery
 }
 
-func newBench(plan scenarios.Plan, record *inputs.Record, w World) *bench {
+func newBench(plan services.Plan, record *inputs.Record, w World) *bench {
 	b := &bench{world: w, plan: plan, inputs: record}
 	b.fleet = newFleet(b)
 	b.traffic = &traffic{bench: b}

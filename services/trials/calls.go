@@ -8,7 +8,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/form"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file makes the calls of an application fail, and crashes it on the paths that handle the failures.
@@ -107,7 +107,7 @@ func (l stepList) isEssential(f callFault, s step) bool {
 
 // longestDelay returns the constant of that name, or 0 if the plan has no long waits.
 func (b *bench) longestDelay() int64 {
-	if b.plan.Standard.Long == (scenarios.LongWaits{}) {
+	if b.plan.Standard.Long == (services.LongWaits{}) {
 		return 0
 	}
 	return longestDelay

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"pestle/internal/appnote"
-	"pestle/scenarios"
-	"pestle/services/inputs"
+	"pestle/services"
+	"pestle/services/internal/inputs"
 )
 
 // This file waits for the inputs of a trial, and reports those that stay without an effect.
@@ -178,7 +178,7 @@ func (c *claim) untilIdle() task {
 // noteNeedForInputs notes a hang if only further inputs have made the service finish what a crash interrupted.
 func (c *claim) noteNeedForInputs() {
 	waitedLong := c.wait.long > 0 && (c.inFull || c.longWaits().Brief) // a brief run only confirms a hang
-	isChecked := c.trial.class == appnote.Crash && c.plan.Standard.Has(scenarios.StandardRestarts)
+	isChecked := c.trial.class == appnote.Crash && c.plan.Standard.Has(services.StandardRestarts)
 	i := slices.IndexFunc(c.late, func(in *inputs.Input) bool { return in.Effects > 0 })
 	if waitedLong && isChecked && i >= 0 {
 		c.world.Note(appnote.Hung{Input: c.late[i].ID, For: c.endedAt - c.wait.began})

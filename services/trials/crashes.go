@@ -8,7 +8,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file kills instances at their steps, and under load.
@@ -90,7 +90,7 @@ func (c *crashes) restartTrials() (list []*trial) {
 	for _, service := range c.fleet.services() {
 		steps := c.steps.of(service)
 		stop := c.underLoad(service, 0, faults.Stop, steps)
-		stop.needless = func() bool { return standard.Has(scenarios.StandardDeployments) }
+		stop.needless = func() bool { return standard.Has(services.StandardDeployments) }
 		list = append(list, stop)
 		if len(steps) > 0 && c.longWaits().Drain > 0 {
 			list = append(list, c.quietCrash(steps[0]))
@@ -131,6 +131,6 @@ func (c *crashes) quietCrash(s step) *trial {
 	t := c.atStep(appnote.Crash, s, appnote.QuietKill, "a crash"+of(s.service)+" on a quiet queue", func(t *trial) task {
 		return inOrder(c.sleep(headStart), t.killHeld())
 	})
-	t.needless = func() bool { return c.plan.Standard.Has(scenarios.StandardSteps) }
+	t.needless = func() bool { return c.plan.Standard.Has(services.StandardSteps) }
 	return t
 }

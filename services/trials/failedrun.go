@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"pestle/internal/appnote"
-	"pestle/services/inputs"
+	"pestle/services/internal/inputs"
 )
 
 // This file ends the long waits of a run that has certainly failed, where they could only show the same cause again.

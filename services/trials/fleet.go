@@ -6,8 +6,7 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
-	"pestle/services/inputs"
+	"pestle/services/internal/inputs"
 )
 
 // fleet follows the processes of the application.
@@ -26,7 +25,7 @@ type fleet struct {
 	allExits   int   // the same, since the run began
 	wornExits  int   // those of allExits that ended a worn instance
 	sleepless  bool  // the processes did not sleep during the latest untilAsleep
-	backingOff bool  // see Runner.DefersRestarts
+	backingOff bool  // see runner.DefersRestarts
 }
 
 type pair struct{ one, other string }
@@ -45,7 +44,7 @@ type instance struct {
 
 func newFleet(b *bench) *fleet {
 	f := &fleet{bench: b, together: map[pair]bool{}}
-	for _, p := range scenarios.Cast(b.plan) {
+	for _, p := range b.plan.Cast() {
 		switch {
 		case p.Role == faults.Broker && !p.Spare:
 			f.brokers = append(f.brokers, p.Name)
@@ -212,7 +211,7 @@ func (f *fleet) services() (names []string) {
 // workers returns the instances that are not needed to accept an input. The program that answers an
 // HTTP request makes the first step.
 func (f *fleet) workers() []*instance {
-	if a := f.plan.Workload.Application; !a.OwnInputs() || a.Send.HTTP == nil {
+	if a := f.plan.Application; !a.OwnInputs() || a.Send.HTTP == nil {
 		return f.instances
 	}
 	return slices.DeleteFunc(slices.Clone(f.instances), func(in *instance) bool { return len(f.steps) == 0 || in.service == f.steps[0].service })

@@ -4,7 +4,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/form"
-	"pestle/services/inputs"
+	"pestle/services/internal/inputs"
 )
 
 // This file holds a thread at a step.

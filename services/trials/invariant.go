@@ -30,8 +30,8 @@ const (
 	AtTheEnd                      // the effects have settled for the last time
 )
 
-// CheckInvariant makes the Runner busy with a check of the invariant.
-func (r *Runner) CheckInvariant(when Occasion) { r.task = r.schedule.checkInvariant(when) }
+// CheckInvariant makes the runner busy with a check of the invariant.
+func (r *runner) CheckInvariant(when Occasion) { r.task = r.schedule.checkInvariant(when) }
 
 // closeInvariant returns the check with which a trial or the warm-up ends. The work that follows the
 // last effect belongs to that trial too.

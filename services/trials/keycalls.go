@@ -21,7 +21,7 @@ func (b *bench) handlerSteps() []step {
 
 // precedesAnswer reports whether the caller that sends an input still waits during a step.
 func (b *bench) precedesAnswer(s step) bool {
-	if !b.plan.Workload.Application.OwnInputs() || !sameService(s, b.steps[0]) {
+	if !b.plan.Application.OwnInputs() || !sameService(s, b.steps[0]) {
 		return false
 	}
 	answer := slices.IndexFunc(b.steps, func(other step) bool { return sameService(s, other) && other.medium == appnote.Caller })

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"pestle/internal/appnote"
-	"pestle/services/inputs"
+	"pestle/services/internal/inputs"
 )
 
 func TestEachEffectHasAKeyCall(t *testing.T) {

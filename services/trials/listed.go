@@ -5,15 +5,15 @@ import "pestle/faults"
 // This file serves plans that list their faults.
 
 // Starting reports whether a process is an instance that has not begun to work since its start.
-func (r *Runner) Starting(process string) bool {
+func (r *runner) Starting(process string) bool {
 	in := r.fleet.instance(process)
 	return in != nil && !in.working
 }
 
-// Prepare makes the Runner busy until a listed fault would test something. A store must have had
+// Prepare makes the runner busy until a listed fault would test something. A store must have had
 // a recent effect. An instance must have started to work, and must have recovered from earlier
 // outages before a restart can hide that it has not. overlaps says whether another fault is active.
-func (r *Runner) Prepare(f faults.Fault, overlaps bool) {
+func (r *runner) Prepare(f faults.Fault, overlaps bool) {
 	var tasks []task
 	spec, _ := faults.Find(f.Kind)
 	switch in := r.fleet.instance(f.Target); {
@@ -39,8 +39,8 @@ func (r *Runner) Prepare(f faults.Fault, overlaps bool) {
 	}
 }
 
-// Finish makes the Runner busy with a last check, if some instance has had none since an outage.
-func (r *Runner) Finish() {
+// Finish makes the runner busy with a last check, if some instance has had none since an outage.
+func (r *runner) Finish() {
 	for _, in := range r.fleet.instances {
 		if (r.fleet.disturbed || in.standby) && !r.recovery.stalled {
 			r.task = r.recovery.checkRecovery(true)

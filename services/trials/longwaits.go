@@ -2,10 +2,10 @@ package trials
 
 import (
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
-// This file extends waits to the lengths of scenarios.LongWaits, as long as skipping makes them cheap.
+// This file extends waits to the lengths of services.LongWaits, as long as skipping makes them cheap.
 
 const (
 	// A long wait may take its usual length in real time, and this fraction of the time so far.
@@ -23,7 +23,7 @@ const (
 
 // expectedLength returns how long a wait will be, unless something prevents the skipping meanwhile.
 func (b *bench) expectedLength(usual, long int64) int64 {
-	if b.world.Skips() || b.plan.Standard.Time == scenarios.TimeReal {
+	if b.world.Skips() || b.plan.Standard.Time == services.TimeReal {
 		return max(usual, long)
 	}
 	return usual
@@ -74,7 +74,7 @@ func (w *longWait) affordable() bool {
 		w.allowance = max(w.usual, spent+rampTime)
 	}
 	switch {
-	case w.plan.Standard.Time == scenarios.TimeReal: // a replay keeps the waits of the run that it repeats
+	case w.plan.Standard.Time == services.TimeReal: // a replay keeps the waits of the run that it repeats
 		return true
 	case !w.world.Skips():
 		return false
@@ -94,7 +94,7 @@ func (w *longWait) isFault() bool {
 }
 
 // longWaits returns the plan's extensions, which a plan with listed faults does not have.
-func (b *bench) longWaits() (none scenarios.LongWaits) {
+func (b *bench) longWaits() (none services.LongWaits) {
 	if b.plan.Standard == nil {
 		return none
 	}

@@ -3,12 +3,10 @@ package trials
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"pestle/faults"
 	"pestle/internal/appnote"
 	"pestle/internal/form"
-	"pestle/scenarios"
 )
 
 // This file takes the brokers, the stores and the other peers of the application away.
@@ -20,19 +18,6 @@ const (
 	// longestFreeze bounds the pause of the brokers that makes a send time out.
 	longestFreeze = 6 * second
 )
-
-// BrokerTitle returns the name of the brokers as a peer: the system's, as its description spells it, or else
-// "the broker".
-func BrokerTitle(t scenarios.Target) string {
-	kind, _ := t.Describe() // the plan is valid
-	for _, word := range strings.Fields(kind.About) {
-		word = strings.Trim(word, ",:")
-		if strings.EqualFold(word, kind.Name) && !kind.Own {
-			return word
-		}
-	}
-	return "the broker"
-}
 
 // outages lists the trials that take a peer away.
 type outages struct{ *bench }
@@ -58,7 +43,7 @@ func (o *outages) outage(name string, away absence, length int64, busy bool) *tr
 		before, state = t.getBusy(o.steps), "busy"
 		during = o.traffic.feeding
 	}
-	if busy && length == untilLong && o.plan.Workload.Application.OwnInputs() {
+	if busy && length == untilLong && o.plan.Application.OwnInputs() {
 		during = o.traffic.feedingWhileAccepted
 	}
 	lasting := func(length int64) string {
@@ -109,10 +94,10 @@ func (o *outages) outageTrials() []*trial {
 func (o *outages) storeTrials() (list []*trial) {
 	var crashed []string
 	if len(o.fleet.brokers) > 0 {
-		crashed = append(crashed, BrokerTitle(o.plan.Target))
+		crashed = append(crashed, o.plan.Target.Title)
 	}
 	for _, store := range o.fleet.stores {
-		if s := o.plan.Workload.Application.Service(store.service); !s.InMemory {
+		if s := o.plan.Application.Service(store.service); !s.InMemory {
 			list = append(list, o.crashesOf(store)...)
 			crashed = append(crashed, cmp.Or(s.Compose, s.Name))
 		}

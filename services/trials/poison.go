@@ -2,7 +2,7 @@ package trials
 
 import (
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file follows an input that keeps failing: a valid one whose call fails at each attempt, or a
@@ -25,7 +25,7 @@ type poisons struct{ *bench }
 
 // poisonTrials returns such a trial for each key call. The tracer must see which input a call is for.
 func (p *poisons) poisonTrials() (list []*trial) {
-	if !p.plan.Standard.Has(scenarios.StandardCalls) {
+	if !p.plan.Standard.Has(services.StandardCalls) {
 		return nil
 	}
 	for _, s := range p.handlerSteps() {

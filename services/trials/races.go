@@ -5,7 +5,7 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 	"pestle/workload"
 )
 
@@ -28,7 +28,7 @@ func (r *races) delayedRaces() []*trial { return r.list(true) }
 // the rival may need that thread, as in an event loop.
 func (r *races) delaysCall(s step) bool {
 	isRequest := slices.Contains([]appnote.Medium{appnote.HTTPRequest, appnote.TCPConnection, appnote.UnixConnection}, s.medium)
-	return isRequest && len(r.fleet.of(s.service)) == 1 && r.plan.Standard.Has(scenarios.StandardCalls)
+	return isRequest && len(r.fleet.of(s.service)) == 1 && r.plan.Standard.Has(services.StandardCalls)
 }
 
 func (r *races) list(delayed bool) (list []*trial) {
@@ -56,7 +56,7 @@ func (r *races) linesUpReads(s step) bool {
 
 // judgesContents reports whether the run can see more harm from a race than a loss or a stall.
 func (r *races) judgesContents() bool {
-	return r.plan.RepeatsCount() || r.plan.Workload.Application.OrderByKey
+	return r.plan.RepeatsCount() || r.plan.Application.OrderByKey
 }
 
 // mayShowMore reports whether a race at a step can show anything that the holds have not.
@@ -70,7 +70,7 @@ func (r *races) racesAt(s step) (list []*trial) {
 	if r.retriesMakeCopies() || r.plan.RepeatsCount() && !r.delaysCall(s) {
 		list = append(list, r.copyRace(s))
 	}
-	if keys := r.plan.Workload.Application.Input.Keys; keys > 0 && keys <= mostRaceKeys {
+	if keys := r.plan.Application.Input.Keys; keys > 0 && keys <= mostRaceKeys {
 		list = append(list, r.keyRace(s))
 	}
 	return list
@@ -80,7 +80,7 @@ func (r *races) racesAt(s step) (list []*trial) {
 // answers for what both copies do.
 func (r *races) retriesMakeCopies() bool {
 	w := r.plan.Workload
-	return w.Tries > 1 && !w.Idempotent && w.Application.Guarantee != history.EffectsOncePerCopy
+	return w.Tries > 1 && !w.Idempotent && r.plan.Application.Guarantee != history.EffectsOncePerCopy
 }
 
 func (r *races) newRace(s step, action, rival string) *trial {
@@ -154,7 +154,7 @@ func (t *trial) awaitRedelivery(h *hold) task {
 // sendWithKeyOf asks for one input that has the key of an earlier one.
 func (tr *traffic) sendWithKeyOf(earlier workload.ID) {
 	producer := tr.plan.Workload.Producers[0].Name
-	keys := tr.plan.Workload.Application.Input.Keys
+	keys := tr.plan.Application.Input.Keys
 	gap := (int(earlier.Counter)%keys + keys - tr.nextCounter(producer)%keys) % keys
 	tr.world.Do(Command{Kind: SkipIDs, Name: producer, Count: gap})
 	tr.world.Do(Command{Kind: Send, Name: producer, Count: 1})

@@ -5,7 +5,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // This file keeps the state that a trial leaves in an instance from hiding a later failure.
@@ -47,7 +47,7 @@ func (n *renewal) before(t *trial) *trial {
 	}
 	n.tried = append(n.tried, t.class)
 	worn := slices.DeleteFunc(slices.Clone(n.fleet.instances), func(in *instance) bool { return !in.worn })
-	mayStop := n.plan.Standard.Has(scenarios.StandardDeployments) || n.plan.Standard.Has(scenarios.StandardRestarts)
+	mayStop := n.plan.Standard.Has(services.StandardDeployments) || n.plan.Standard.Has(services.StandardRestarts)
 	if len(worn) == 0 || !mayStop {
 		return nil
 	}

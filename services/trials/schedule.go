@@ -7,7 +7,7 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 // schedule runs the trials of "faults: standard", one after another.
@@ -46,27 +46,27 @@ func (s *schedule) list() []*trial {
 	calls := &failedCalls{bench: s.bench}
 	b, p, r := &backlogs{s.bench}, &poisons{s.bench}, &races{s.bench}
 	onInstances := slices.Concat(
-		part(scenarios.StandardSteps, c.stepTrials),
-		part(scenarios.StandardBacklogs, b.crashTrials),
-		part(scenarios.StandardRaces, r.heldRaces),
-		part(scenarios.StandardDeployments, d.deploymentTrials),
-		part(scenarios.StandardJoins, d.joinTrials),
-		part(scenarios.StandardRestarts, c.restartTrials),
+		part(services.StandardSteps, c.stepTrials),
+		part(services.StandardBacklogs, b.crashTrials),
+		part(services.StandardRaces, r.heldRaces),
+		part(services.StandardDeployments, d.deploymentTrials),
+		part(services.StandardJoins, d.joinTrials),
+		part(services.StandardRestarts, c.restartTrials),
 	)
 	onPeers := slices.Concat(
-		part(scenarios.StandardOutages, o.outageTrials),
-		part(scenarios.StandardStores, o.storeTrials),
-		part(scenarios.StandardCalls, calls.callTrials),
-		part(scenarios.StandardBacklogs, b.errorTrials),
-		part(scenarios.StandardRaces, r.delayedRaces),
-		part(scenarios.StandardPoison, p.poisonTrials),
+		part(services.StandardOutages, o.outageTrials),
+		part(services.StandardStores, o.storeTrials),
+		part(services.StandardCalls, calls.callTrials),
+		part(services.StandardBacklogs, b.errorTrials),
+		part(services.StandardRaces, r.delayedRaces),
+		part(services.StandardPoison, p.poisonTrials),
 	)
 	return slices.Concat(onInstances, s.renewal.requested(), onPeers)
 }
 
 // choose sets the trials of this seed.
 func (s *schedule) choose() {
-	if s.plan.Standard.Has(scenarios.StandardInputs) {
+	if s.plan.Standard.Has(services.StandardInputs) {
 		s.last = (&badInputs{s.bench}).badInputTrials()
 	}
 	all := s.list()
@@ -124,7 +124,7 @@ func (s *schedule) hasBadInputs() bool { return len(s.pending(s.last)) > 0 }
 // malformed input may have stopped the service by then.
 func (s *schedule) repeatInput() task {
 	w := s.plan.Workload
-	if !s.hasBadInputs() || w.Application.Guarantee == history.EffectsAtLeastOnce || w.Tries == 1 {
+	if !s.hasBadInputs() || s.plan.Application.Guarantee == history.EffectsAtLeastOnce || w.Tries == 1 {
 		return nil
 	}
 	return inOrder(s.command(SendTwice, w.Producers[0].Name), s.traffic.untilAccepted(s.traffic.slowInput()))

@@ -1,25 +1,23 @@
 // Package trials injects faults into an application according to what it does, not by the clock.
 // A trial is one fault together with the inputs that meet it. It is closed before the next one begins.
 // The package runs the trials of "faults: standard". With a list of faults, it delays those on the
-// application until their targets work.
+// application until their targets work. It also starts the application, and waits for its effects.
 //
 // It learns everything from the history, acts through a World, and judges nothing: its notes
 // are the checker's evidence.
 //
-//	r := trials.New(plan, record, world)
-//	r.Observe(event) // for each line of the history, after the record of inputs has seen it
-//	r.RunStandard()
-//	for r.Busy() {
-//		r.Advance() // after each event, and at the times that were passed to World.Reached
-//	}
+//	t := trials.NewTest(plan, nil, machine)
+//	stages := t.Stages(cold) // the machine puts them into its timetable
+//	t.Observe(&event)        // for each line of the history
+//	t.Advance()              // after each event, and at the times that were passed to World.Reached
 //
 //det:ring0
 package trials
 
 import (
 	"pestle/history"
-	"pestle/scenarios"
-	"pestle/services/inputs"
+	"pestle/services"
+	"pestle/services/internal/inputs"
 )
 
 const (
@@ -27,34 +25,34 @@ const (
 	second      = 1000 * millisecond
 )
 
-// Runner runs the trials of one run.
-type Runner struct {
+// runner runs the trials of one run.
+type runner struct {
 	*bench
 	schedule *schedule
 	task     task // the work in progress, or nil
 }
 
-// New returns the Runner for a plan with an application.
-func New(plan scenarios.Plan, record *inputs.Record, w World) *Runner {
+// newRunner returns the runner for a plan with an application.
+func newRunner(plan services.Plan, record *inputs.Record, w World) *runner {
 	b := newBench(plan, record, w)
-	return &Runner{bench: b, schedule: newSchedule(b)}
+	return &runner{bench: b, schedule: newSchedule(b)}
 }
 
 // Busy reports whether work is in progress. r may be nil.
-func (r *Runner) Busy() bool { return r != nil && r.task != nil }
+func (r *runner) Busy() bool { return r != nil && r.task != nil }
 
 // Disturbs reports whether the work in progress may inject a fault at any moment. r may be nil.
-func (r *Runner) Disturbs() bool { return r.Busy() && !r.schedule.resting }
+func (r *runner) Disturbs() bool { return r.Busy() && !r.schedule.resting }
 
 // Advance continues the work in progress.
-func (r *Runner) Advance() {
+func (r *runner) Advance() {
 	if r.Busy() && r.task() {
 		r.task = nil
 	}
 }
 
 // Observe takes in a line of the history.
-func (r *Runner) Observe(e *history.Event) {
+func (r *runner) Observe(e *history.Event) {
 	note := e.AppNote()
 	r.fleet.observe(e, note)
 	r.traffic.observe(note)
@@ -65,7 +63,7 @@ func (r *Runner) Observe(e *history.Event) {
 }
 
 // WarmUp sends inputs until the given function reports true.
-func (r *Runner) WarmUp(warm func() bool) {
+func (r *runner) WarmUp(warm func() bool) {
 	if r.plan.Compose != nil {
 		r.task = r.traffic.oneByOne(warm)
 		return
@@ -80,21 +78,21 @@ func (r *Runner) WarmUp(warm func() bool) {
 	}), r.traffic.feeding(warm))
 }
 
-// RunStandard makes the Runner busy with all trials apart from the malformed inputs.
-func (r *Runner) RunStandard() {
+// RunStandard makes the runner busy with all trials apart from the malformed inputs.
+func (r *runner) RunStandard() {
 	// An instance that is still starting would miss the first fault.
 	started := r.traffic.feeding(r.within(shareWithin+r.fleet.startup, r.fleet.hasStarted))
 	r.task = inOrder(started, r.tracer.learn(), r.schedule.runFaults())
 }
 
 // HasBadInputs reports whether trials with malformed inputs are still to come. r may be nil.
-func (r *Runner) HasBadInputs() bool { return r != nil && r.schedule.hasBadInputs() }
+func (r *runner) HasBadInputs() bool { return r != nil && r.schedule.hasBadInputs() }
 
-// RunBadInputs makes the Runner busy with the malformed inputs. Call it when the effects have settled.
-func (r *Runner) RunBadInputs() { r.task = r.schedule.runBadInputs() }
+// RunBadInputs makes the runner busy with the malformed inputs. Call it when the effects have settled.
+func (r *runner) RunBadInputs() { r.task = r.schedule.runBadInputs() }
 
 // Current describes the trial in progress, or returns "". r may be nil.
-func (r *Runner) Current() string {
+func (r *runner) Current() string {
 	if !r.Busy() || r.schedule.current == nil {
 		return ""
 	}
@@ -102,7 +100,7 @@ func (r *Runner) Current() string {
 }
 
 // Left returns the number of trials that are expected to follow the current one. r may be nil.
-func (r *Runner) Left() int {
+func (r *runner) Left() int {
 	if r == nil {
 		return 0
 	}
@@ -111,15 +109,15 @@ func (r *Runner) Left() int {
 
 // DefersRestarts reports whether an instance that has exited stays down for now. A supervisor backs
 // off in a long outage too, and a service that is restarted all the time would never sleep. r may be nil.
-func (r *Runner) DefersRestarts() bool { return r != nil && r.fleet.backingOff }
+func (r *runner) DefersRestarts() bool { return r != nil && r.fleet.backingOff }
 
 // BeginDrain returns the function that reports whether the wait for a missing effect is over. Call
 // that function only once the usual wait is.
-func (r *Runner) BeginDrain() (over func() bool) {
+func (r *runner) BeginDrain() (over func() bool) {
 	wait := r.beginDrain()
 	r.announced = announcement{wait, func() string { return describeAwaited(r.inputs.Awaited()) }}
 	return func() bool { return r.schedule.claims.hasWaitedEnough() || r.recovery.isDownForGood() || wait.over() }
 }
 
 // EndDrain says that the wait of BeginDrain is over.
-func (r *Runner) EndDrain() { r.endAnnouncement() }
+func (r *runner) EndDrain() { r.endAnnouncement() }

@@ -1,8 +1,8 @@
 package trials
 
 import (
-	"pestle/scenarios"
-	"pestle/services/inputs"
+	"pestle/services"
+	"pestle/services/internal/inputs"
 )
 
 // This file has the views of a queue tested, such as application.pending. An empty view ends a wait, so it
@@ -18,8 +18,8 @@ func (b *bench) testViewsOn(in *inputs.Input) {
 // testPendingList returns the task that holds an input at each step before its effect, and has the views
 // tested. It does nothing in a run whose kills before the steps make the same test.
 func (b *bench) testPendingList() task {
-	a := b.plan.Workload.Application
-	killsAtEachStep := b.plan.Standard.Only == "" && b.plan.Standard.Has(scenarios.StandardSteps)
+	a := b.plan.Application
+	killsAtEachStep := b.plan.Standard.Only == "" && b.plan.Standard.Has(services.StandardSteps)
 	if len(a.Pending) == 0 || !a.OwnInputs() || killsAtEachStep {
 		return inOrder()
 	}

@@ -4,8 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"pestle/scenarios"
-	"pestle/services/inputs"
+	"pestle/services"
+	"pestle/services/internal/inputs"
+	"pestle/workload"
 )
 
 // coldProject is a World that only notes the second in which each input is sent.
@@ -37,11 +38,11 @@ func TestAProjectWarmsUpWithOneInputAtATime(t *testing.T) {
 		"missed inputs":               {1, never, []int64{0, 9, 18}},
 		"no answer":                   {never, never, []int64{0, 30, 60}},
 	} {
-		plan := scenarios.Plan{Compose: &scenarios.Compose{}, Standard: &scenarios.Standard{}, Phases: scenarios.Phases{WarmUpAcks: 10, WarmUpWithin: 180 * second}}
-		plan.Workload.Application = &scenarios.Application{Instances: 1}
-		plan.Workload.Producers = make([]scenarios.Producer, 1)
+		plan := services.Plan{Compose: &services.Project{}, Standard: &services.Standard{}, Phases: services.Phases{WarmUpAcks: 10, WarmUpWithin: 180 * second}}
+		plan.Application = &services.Application{Instances: 1}
+		plan.Workload.Producers = make([]workload.ProducerPlan, 1)
 		p := &coldProject{record: inputs.New()}
-		r := New(plan, p.record, p)
+		r := newRunner(plan, p.record, p)
 		r.WarmUp(func() bool { return len(p.sent) == len(c.want) })
 		for ; r.Busy() && p.now < never*second; p.now += second {
 			for i, at := range p.sent {

@@ -38,7 +38,7 @@ type Description struct {
 	// User is the name, or UID[:GID], of the user that runs Start and Prepare if Pestle runs as root.
 	User string `json:"user,omitempty"`
 
-	// StopSignal is the signal of a graceful stop; "" means SIGTERM. See StopSignals.
+	// StopSignal is the signal of a graceful stop; "" means SIGTERM. See form.StopSignals.
 	StopSignal string `json:"stop_signal,omitempty"`
 
 	// StopCodes are the additional exit codes of a node that stopped gracefully.
@@ -89,11 +89,6 @@ type DescribedPromises struct {
 	UniquePositions   bool              `json:"unique_positions,omitempty"`
 	SurvivesPowerLoss bool              `json:"survives_power_loss,omitempty"`
 	Not               map[string]string `json:"not,omitempty"` // Reasons, by the name of a property that is not guaranteed, or of a hazard that is not survived.
-}
-
-// StopSignals lists the signals with which a system file can have its nodes stopped gracefully.
-func StopSignals() []string {
-	return []string{"SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGUSR2"}
 }
 
 // Describable lists the capabilities that a system file can claim.

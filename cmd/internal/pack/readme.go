@@ -244,14 +244,10 @@ func (p *packer) describeSetup(m *markdown) {
 		client = strings.TrimSuffix(c.Command+"; "+c.Version, "; ")
 	}
 	var programs []string
-	if a := f.Plan.Workload.Application; a != nil {
-		for _, s := range a.Services() {
-			programs = append(programs, strings.Join(s.Command, " "))
-		}
-		if a.OwnInputs() {
-			client = cmp.Or(strings.Join(a.Send.Command, " "), "HTTP requests to the application")
-		}
+	for _, s := range f.Plan.Demands().Programs {
+		programs = append(programs, strings.Join(s.Command, " "))
 	}
+	client = cmp.Or(f.Plan.Service().DescribeSender(), client)
 	system := p.system() + ", " + format.Counted(int64(t.Size()), "node")
 	if t.Absent() {
 		system = ""

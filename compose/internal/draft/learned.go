@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"pestle/history"
-	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/learn"
 	"pestle/systems/catalog"
 	"pestle/systems/target"
@@ -246,7 +246,7 @@ func guaranteeKey(e learn.Effect) string {
 	switch {
 	case e.Once:
 		return "guarantee: " + history.EffectsOncePerCopy + "   # with " + history.EffectsAtLeastOnce + ", the call may be repeated"
-	case scenarios.CallPattern(e.Calls).IsMail():
+	case services.CallPattern(e.Calls).IsMail():
 		return "guarantee: " + history.EffectsAtLeastOnce + "   # any sender repeats a mail after a lost reply"
 	case e.Single:
 		return "guarantee: " + history.EffectsAtLeastOnce + "   # this listing cannot show a repeat, so a stricter guarantee would test nothing"

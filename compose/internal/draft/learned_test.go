@@ -8,8 +8,8 @@ import (
 
 	"pestle/compose/internal/stack"
 	"pestle/scenarios"
+	"pestle/services"
 	"pestle/services/learn"
-	"pestle/systems/target"
 )
 
 const lessonProject = `{"name": "shop", "services": {
@@ -50,7 +50,7 @@ func TestALearnedScenarioIsValid(t *testing.T) {
 		"a queue in the database":    {"curl -d {id} localhost:8010/orders", "db", row, []string{"target: none", "http://api:8000/orders", `Host: "localhost:8010"`, "stores: [db]", "{service: job_worker, instances: 2}"}},
 		"a queue without an adapter": {"curl -X POST api:8000/orders", "mqtt", returned, []string{"target: none", "returns: id", "cannot show a repeat", "services: [api, db, job_worker, kafka, mqtt]"}},
 		"a command and a call":       {"docker compose exec api enqueue {id}", "kafka", learn.Effect{What: "a call", Calls: "POST bank.example/*", Once: true}, []string{"kind: kafka", `enqueue "$id"`, "guarantee: once-per-copy"}},
-		"a message and a message":    {"publish orders {id}", "kafka", learn.Effect{What: "a message", Topic: target.Names{Topic: "bills"}}, []string{"topic: orders", "group: billing", "topic: bills"}},
+		"a message and a message":    {"publish orders {id}", "kafka", learn.Effect{What: "a message", Topic: services.Names{Topic: "bills"}}, []string{"topic: orders", "group: billing", "topic: bills"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, err := newTestLesson(t, test.example)

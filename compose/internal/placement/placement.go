@@ -47,9 +47,8 @@ func CountShared(plan scenarios.Plan) int {
 
 // isPestles reports whether a process is Pestle's program, in a run whose faults are all in its plan.
 func isPestles(plan scenarios.Plan, p scenarios.Process) bool {
-	testsService := plan.Workload.Application != nil || plan.Standard != nil
 	switch {
-	case testsService || plan.Target.Program != "" && scenarios.Own(plan.Target):
+	case plan.Demands().HasService || plan.Target.Program != "" && scenarios.Own(plan.Target):
 		return false
 	case p.Role == faults.Broker:
 		return plan.Compose == nil && scenarios.Own(plan.Target)

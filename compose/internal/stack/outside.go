@@ -42,7 +42,7 @@ func OwnBundle(service, variable string) string {
 
 // outside returns nil if the copy has no stand-in.
 func (c *Copy) outside(site Site) *Outside {
-	if c.plan.Workload.Application == nil || c.Source.Allows(scenarios.AllowNetwork) {
+	if !c.plan.Demands().HasService || c.Source.Allows(scenarios.AllowNetwork) {
 		return nil
 	}
 	o := &Outside{MachineNames: c.machineNames(), Published: c.publishedPorts(), OwnTrust: map[string]map[string]string{}}

@@ -161,7 +161,7 @@ func (m *Model) addUnit(s *Service, p scenarios.Process) {
 	}
 	u.Ports = append(u.Ports, image.Ports...)
 	traced := m.trace(service, s, p, s.commandLine(image))
-	if traced && p.Role == faults.Application && !p.Store { // its tracer reports to the harness
+	if traced && p.HandlesInputs() { // its tracer reports to the harness
 		service["volumes"] = append(service["volumes"].([]any), ownMount(m.site.Run))
 	}
 	m.Units = append(m.Units, u)
@@ -189,7 +189,7 @@ func (d Dependency) condition() string {
 
 // addSenders adds the producers that run application.send.command, as containers of its service.
 func (m *Model) addSenders() {
-	s := m.Services[m.sender()]
+	s := m.Services[m.plan.Service().Containers().Sender]
 	if s == nil {
 		return
 	}

@@ -35,16 +35,12 @@ func (p *Project) Isolate(plan scenarios.Plan) (*Copy, error) {
 		}
 	}
 	named := slices.Concat(slices.Collect(maps.Keys(c.processes)), p.Source.Services)
-	if a := plan.Workload.Application; a != nil {
-		called, err := p.called(a)
-		if err != nil {
-			return nil, err
-		}
-		named = append(named, a.ListIn, c.sender(), called)
-		for _, e := range a.Effects {
-			named = append(named, e.ListIn)
-		}
+	containers := plan.Service().Containers()
+	called, err := p.called(containers.URL)
+	if err != nil {
+		return nil, err
 	}
+	named = slices.Concat(named, containers.Listers, []string{containers.Sender, called})
 	for _, command := range p.Source.Prepare {
 		named = append(named, command.Service)
 	}
@@ -85,20 +81,12 @@ func (p *Project) WithDependencies(names ...string) (list []*Service) {
 	return list
 }
 
-// sender returns the service whose image runs application.send.command, or "".
-func (c *Copy) sender() string {
-	if a := c.plan.Workload.Application; a.OwnInputs() {
-		return a.Send.Service
-	}
-	return ""
-}
-
 // called returns the service that application.send.http.url names, or "".
-func (p *Project) called(a *scenarios.Application) (string, error) {
-	if !a.OwnInputs() || a.Send.HTTP == nil {
+func (p *Project) called(address string) (string, error) {
+	if address == "" {
 		return "", nil
 	}
-	to, _ := url.Parse(a.Send.HTTP.URL)
+	to, _ := url.Parse(address)
 	if to == nil { // its host is a placeholder
 		return "", nil
 	}
@@ -125,7 +113,7 @@ func (c *Copy) first(service string) (p scenarios.Process) {
 }
 
 func (c *Copy) handlesInputs(s *Service) bool {
-	return c.first(s.Name).Role == faults.Application && !c.first(s.Name).Store
+	return c.first(s.Name).HandlesInputs()
 }
 
 // IsJob reports whether another service waits for this one to finish.
@@ -178,7 +166,7 @@ func (c *Copy) addReplicas(s *Service) {
 		return
 	}
 	for n := len(c.processes[s.Name]) + 1; n <= s.Replicas(); n++ {
-		name := scenarios.ServiceProcess(s.Name)
+		name := faults.ServiceProcess(s.Name)
 		if n > 1 {
 			name += "-replica-" + strconv.Itoa(n)
 		}

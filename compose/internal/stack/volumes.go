@@ -173,9 +173,8 @@ func (m *Model) addSeed() {
 
 // LosesPower reports whether a plan can cut the power of a process.
 func LosesPower(plan scenarios.Plan, p scenarios.Process) bool {
-	if s := plan.Standard; s != nil {
-		crashes := p.Store && !plan.Workload.Application.Service(p.Service).InMemory
-		return crashes && plan.StoreCrash() == faults.PowerLoss && s.Has(scenarios.StandardStores)
+	if plan.Service().CutsPowerOf(p) {
+		return true
 	}
 	return plan.Compose.Allows(scenarios.AllowPowerLoss) &&
 		slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss && faults.MayMeet(f.Target, p.Name) })
@@ -191,7 +190,7 @@ func getsDiskFaults(plan scenarios.Plan, p scenarios.Process) bool {
 func (m *Model) disksOf(s *Service, process scenarios.Process) map[string]int {
 	disks := map[string]int{}
 	needsDisks := LosesPower(m.plan, process) || getsDiskFaults(m.plan, process)
-	if !needsDisks || s.Name == m.sender() {
+	if !needsDisks || s.Name == m.plan.Service().Containers().Sender {
 		return disks
 	}
 	shared := map[string]bool{"": true}

@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 func TestACallWithoutAnIDIsNoEffect(t *testing.T) {
-	var plan scenarios.Plan
-	plan.Workload.Application = &scenarios.Application{Calls: "POST pay.example"}
+	var plan services.Plan
+	plan.Application = &services.Application{Calls: "POST pay.example"}
 	var inputs []string
 	l := newTestLedger(plan, func(n appnote.Note) { inputs = append(inputs, n.(appnote.Effect).Input) })
 	l.Listed("", time.Time{}, []byte("POST pay.example/login\nPOST pay.example/charges producer-1-1\nPOST pay.example/charges producer-1-1\n"), true)

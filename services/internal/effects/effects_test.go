@@ -9,7 +9,7 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 	"pestle/workload"
 )
 
@@ -59,10 +59,11 @@ func TestRedeliveryIsNoSecondEffect(t *testing.T) {
 }
 
 // planWith returns a plan with a recovery of 5 s, a lease of 3 s and a drain of 30 s.
-func planWith(guarantee string) scenarios.Plan {
-	return scenarios.Plan{
-		Workload: scenarios.Workload{MsgTimeout: 3e9, Application: &scenarios.Application{Guarantee: guarantee}},
-		Phases:   scenarios.Phases{Recovery: 5e9, DrainWithin: 30e9},
+func planWith(guarantee string) services.Plan {
+	return services.Plan{
+		Application: &services.Application{Guarantee: guarantee},
+		Workload:    services.Workload{MsgTimeout: 3e9},
+		Phases:      services.Phases{Recovery: 5e9, DrainWithin: 30e9},
 	}
 }
 

@@ -15,8 +15,8 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
-	"pestle/services/inputs"
+	"pestle/services"
+	"pestle/services/internal/inputs"
 	"pestle/workload"
 )
 
@@ -57,7 +57,7 @@ type Ledger struct {
 
 // source is what has been found of one of the effects that each input must have.
 type source struct {
-	scenarios.Effect
+	services.Effect
 	copies     map[effect]int
 	listed     map[effect]int       // what the latest listing had
 	absentFrom map[effect]time.Time // since when the listings have had fewer copies than before
@@ -86,8 +86,8 @@ type Backlog struct {
 
 // NewLedger returns an empty Ledger for a plan with an application. It passes its notes to the
 // given function.
-func NewLedger(plan scenarios.Plan, record *inputs.Record, note func(appnote.Note)) *Ledger {
-	a := plan.Workload.Application
+func NewLedger(plan services.Plan, record *inputs.Record, note func(appnote.Note)) *Ledger {
+	a := plan.Application
 	l := &Ledger{
 		input: a.Input, repeatsCount: plan.RepeatsCount(), note: note,
 		recovery: time.Duration(plan.Phases.Recovery), lease: time.Duration(plan.Workload.MsgTimeout), drain: time.Duration(plan.Phases.DrainWithin),
@@ -177,7 +177,7 @@ func (l *Ledger) Listed(name string, now time.Time, output []byte, last bool) {
 }
 
 // CommandKey returns the scenario key of an effect's command, as --set takes it.
-func CommandKey(e scenarios.Effect) string {
+func CommandKey(e services.Effect) string {
 	if e.Name == "" {
 		return "application.effects.command"
 	}

@@ -6,12 +6,12 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 func exactlyOnceLedger() *Ledger {
-	var plan scenarios.Plan
-	plan.Workload.Application = &scenarios.Application{Guarantee: history.EffectsExactlyOnce}
+	var plan services.Plan
+	plan.Application = &services.Application{Guarantee: history.EffectsExactlyOnce}
 	plan.Phases.Recovery = int64(8 * time.Second)
 	plan.Phases.DrainWithin = int64(70 * time.Second)
 	return newTestLedger(plan, func(appnote.Note) {})

@@ -3,12 +3,12 @@ package effects
 import (
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
-	"pestle/services/inputs"
+	"pestle/services"
+	"pestle/services/internal/inputs"
 )
 
 // newTestLedger returns a Ledger whose notes reach its record of inputs, as they do in a run.
-func newTestLedger(plan scenarios.Plan, note func(appnote.Note)) *Ledger {
+func newTestLedger(plan services.Plan, note func(appnote.Note)) *Ledger {
 	var names []string
 	for _, e := range plan.Effects() {
 		names = append(names, e.Name)

@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 )
 
 func TestAnEffectIsFoundByTheReturnedID(t *testing.T) {
 	var found []string
-	application := &scenarios.Application{Send: &scenarios.Send{HTTP: &scenarios.SendHTTP{Returns: "id"}}}
-	l := newTestLedger(scenarios.Plan{Workload: scenarios.Workload{Application: application}}, func(n appnote.Note) {
+	application := &services.Application{Send: &services.Send{HTTP: &services.SendHTTP{Returns: "id"}}}
+	l := newTestLedger(services.Plan{Application: application}, func(n appnote.Note) {
 		e := n.(appnote.Effect)
 		found = append(found, e.Input+e.Text)
 	})

@@ -6,13 +6,13 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
+	"pestle/services"
 	"pestle/workload"
 )
 
 func ledgerOfRowAndEvent(note func(appnote.Note)) *Ledger {
 	plan := planWith(history.EffectsAtLeastOnce)
-	plan.Workload.Application.Effects = []scenarios.Effect{{Name: "row", List: []string{"list"}}, {Name: "event", Output: "out"}}
+	plan.Application.Effects = []services.Effect{{Name: "row", List: []string{"list"}}, {Name: "event", Output: "out"}}
 	return newTestLedger(plan, note)
 }
 

@@ -3,13 +3,11 @@ package setaside
 import (
 	"strings"
 	"testing"
-
-	"pestle/systems"
 )
 
 func TestAnEffectOfAnUnfinishedInputIsNoQueueEntry(t *testing.T) {
 	const healthy, partial = "producer-1-1", "producer-1-2"
-	e := Evidence{Healthy: healthy, Partial: []string{partial}, Found: []systems.Location{
+	e := Evidence{Healthy: healthy, Partial: []string{partial}, Found: []Location{
 		{Input: healthy, Where: "invoices", Queued: true},
 		{Input: partial, Where: "invoices", Queued: true},
 		{Input: partial, Where: "mails", Queued: true},

@@ -17,7 +17,6 @@ import (
 
 	"pestle/internal/appnote"
 	"pestle/internal/failed"
-	"pestle/systems"
 	"pestle/workload"
 )
 
@@ -39,12 +38,12 @@ type Trace struct {
 type Evidence struct {
 	Trace
 	Input    workload.Input
-	Topic    string             // the topic that gets the inputs
-	Healthy  string             // the first input that had its effect, or ""
-	Partial  []string           // the inputs that have some of their effects, which may look like entries of a queue
-	Found    []systems.Location // the places of those inputs, and of Healthy
-	Searched []string           // the peers and files that were read in full, as in Sign.Where
-	Listed   bool               // the scenario lists the dead letters, which settles every doubt
+	Topic    string     // the topic that gets the inputs
+	Healthy  string     // the first input that had its effect, or ""
+	Partial  []string   // the inputs that have some of their effects, which may look like entries of a queue
+	Found    []Location // the places of those inputs, and of Healthy
+	Searched []string   // the peers and files that were read in full, as in Sign.Where
+	Listed   bool       // the scenario lists the dead letters, which settles every doubt
 }
 
 // Judge returns a note for each place that has an input, or may have it.
@@ -83,7 +82,7 @@ func (e Evidence) Queued() (ids []string) {
 	return ids
 }
 
-func (e Evidence) keeping(l systems.Location) appnote.Keeping {
+func (e Evidence) keeping(l Location) appnote.Keeping {
 	switch {
 	case l.Queued:
 		return appnote.Queued
@@ -107,8 +106,8 @@ func (e Evidence) keeping(l systems.Location) appnote.Keeping {
 }
 
 // hasHealthy reports whether the place of a location also has the input that is known to be done.
-func (e Evidence) hasHealthy(l systems.Location) bool {
-	return slices.ContainsFunc(e.Found, func(o systems.Location) bool { return o.Input == e.Healthy && o.Where == l.Where })
+func (e Evidence) hasHealthy(l Location) bool {
+	return slices.ContainsFunc(e.Found, func(o Location) bool { return o.Input == e.Healthy && o.Where == l.Where })
 }
 
 // varyingPart matches the number or id of a job in a name.
@@ -116,7 +115,7 @@ var varyingPart = regexp.MustCompile(`[0-9a-f-]{8,}|[0-9]+`)
 
 // isRoute reports whether a place also gets inputs that have not failed, or owes its name to one that
 // does, as payment.failed:processing may.
-func (e Evidence) isRoute(l systems.Location) bool {
+func (e Evidence) isRoute(l Location) bool {
 	if e.hasHealthy(l) {
 		return true
 	}

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"pestle/internal/appnote"
-	"pestle/systems"
 	"pestle/workload"
 )
 
@@ -17,7 +16,7 @@ func evidenceOf(template, delivered, name, record string) Evidence {
 	return Evidence{
 		Input: workload.Input{Template: template}, Topic: "payment.failed",
 		Trace: Trace{Delivered: map[string][]string{lost: {withID(delivered)}}, Routes: []string{"error", "job:mail.failed:3"}},
-		Found: []systems.Location{{Input: lost, Where: name, Name: name, Record: withID(record), Failed: true, InQueue: true}},
+		Found: []Location{{Input: lost, Where: name, Name: name, Record: withID(record), Failed: true, InQueue: true}},
 	}
 }
 
@@ -95,7 +94,7 @@ func FuzzASentenceIsNoCopy(f *testing.F) {
 }
 
 func TestAListOfEffectsIsNoQueue(t *testing.T) {
-	e := Evidence{Healthy: "first", Found: []systems.Location{
+	e := Evidence{Healthy: "first", Found: []Location{
 		{Input: "done", Where: "invoices", Queued: true}, {Input: "first", Where: "invoices", Queued: true},
 		{Input: "claimed", Where: "active", Queued: true}, {Input: "old", Where: "a hash"},
 	}}

@@ -12,7 +12,6 @@ import (
 	"pestle/internal/appnote"
 	"pestle/internal/failed"
 	"pestle/services/internal/setaside"
-	"pestle/systems"
 	"pestle/workload"
 )
 
@@ -43,7 +42,7 @@ func (s droppingService) isExcused() bool {
 
 	e := setaside.Evidence{Trace: p.Trace(), Healthy: healthy, Input: workload.Input{Template: strings.ReplaceAll(s.body, "$", "{id}")}}
 	store := func(id, name, text string) {
-		e.Found = append(e.Found, systems.Location{Input: id, Where: name, Name: name, Record: strings.ReplaceAll(text, "$", id), Failed: failed.IsPlace(name)})
+		e.Found = append(e.Found, setaside.Location{Input: id, Where: name, Name: name, Record: strings.ReplaceAll(text, "$", id), Failed: failed.IsPlace(name)})
 	}
 	if s.readable {
 		e.Searched = []string{"queue", "the file " + s.sink}

@@ -28,7 +28,7 @@ type File struct {
 
 // New returns a scenario that resembles a plan. path is the absolute path that the file is to have.
 func New(p scenarios.Plan, world, path string) (*File, error) {
-	if a := p.Workload.Application; a != nil && a.Builtin == "" {
+	if p.Demands().IsUsers {
 		return nil, errors.New("the run tests an application")
 	}
 	target, err := targetOf(p.Target)

@@ -1,6 +1,4 @@
-//det:ring0
-
-package scenarios
+package services
 
 import (
 	"slices"
@@ -15,15 +13,15 @@ const invariantKey = "application.invariant"
 
 func invariantKeys() []form.Key {
 	return []form.Key{{
-		Path: invariantKey, Shape: form.Command, Lo: 1, Hi: maxClientWords,
+		Path: invariantKey, Shape: form.Command, Lo: 1, Hi: form.MaxCommandWords,
 		About: "A command that prints what is wrong in the service's data, such as the accounts whose balance differs from their payments, and exits with 0. No output means that the invariant holds. " +
 			"It runs as application.effects.command does: before the first fault, after each standard fault, and at the end. Output fails the run if it outlasts the wait for a missing effect.",
 	}}
 }
 
-// HasInvariant reports whether the plan's application has an invariant. It is for Pestle's own packages.
+// HasInvariant reports whether the plan's application has an invariant.
 func (p Plan) HasInvariant() bool {
-	a := p.Workload.Application
+	a := p.Application
 	return a != nil && len(a.Invariant) > 0
 }
 

@@ -11,7 +11,7 @@ import (
 
 	"pestle/history/stream"
 	"pestle/internal/curl"
-	"pestle/scenarios"
+	"pestle/services"
 	"pestle/workload"
 )
 
@@ -25,7 +25,7 @@ type Request struct {
 
 // caller sends inputs in HTTP requests.
 type caller struct {
-	scenarios.SendHTTP
+	services.SendHTTP
 	input     workload.Input
 	requests  []Request
 	transport curl.Transport
@@ -37,7 +37,7 @@ type caller struct {
 	arrived map[workload.ID]int // number of each input's tries that were not refused
 }
 
-func newCaller(h scenarios.SendHTTP, in workload.Input, requests []Request, before []curl.Request) *caller {
+func newCaller(h services.SendHTTP, in workload.Input, requests []Request, before []curl.Request) *caller {
 	c := &caller{SendHTTP: h, input: in, requests: requests, arrived: map[workload.ID]int{}}
 	c.preparation = curl.NewPreparation(before, c.transport)
 	return c

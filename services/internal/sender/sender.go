@@ -4,23 +4,23 @@
 //
 //	env := config.Environment() // in the harness, which knows the addresses
 //
-//	client, err := sender.Open(application, os.Getenv(sender.Variable), report) // in a producer
-//	defer client.Close()
-//	client.Carry(effect)
+//	s, err := sender.Open(application, os.Getenv(sender.Variable)) // in a producer
+//	defer s.Close()
+//	returned, refused, err := s.Send(ctx, effect)
 package sender
 
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"sync"
 	"time"
 
 	"pestle/internal/curl"
-	"pestle/scenarios"
-	"pestle/systems"
-	"pestle/systems/adapter"
+	"pestle/internal/processgroup"
+	"pestle/services"
 	"pestle/workload"
 )
 
@@ -31,7 +31,7 @@ const Variable = "PESTLE_SENDER"
 type Config struct {
 	Requests []Request // one for each instance that takes requests
 	Before   []string  // the commands of application.send.http.before
-	Command  systems.Command
+	Command  processgroup.Invocation
 	Answered string // path of a file that exists once the command has answered any producer
 }
 
@@ -41,17 +41,18 @@ func (c Config) Environment() string {
 	return Variable + "=" + string(text)
 }
 
-// Client is the client of a producer.
-type Client struct {
-	workload.Client
+// Sender sends the inputs of one producer.
+type Sender struct {
+	send    func(context.Context, workload.Effect) ([]string, error)
+	stopped context.Context
 	stop    context.CancelFunc
 	running sync.WaitGroup
 	failed  chan struct{}
 	err     error
 }
 
-// Open returns a client for the application, given the value of Variable.
-func Open(a *scenarios.Application, variable string, report func(workload.Event)) (*Client, error) {
+// Open returns a Sender for the application, given the value of Variable.
+func Open(a *services.Application, variable string) (*Sender, error) {
 	var config Config
 	if json.Unmarshal([]byte(variable), &config) != nil || len(config.Requests)+len(config.Command.Args) == 0 {
 		return nil, fmt.Errorf("%s does not say how to send inputs; start this plan with pestle run", Variable)
@@ -61,42 +62,43 @@ func Open(a *scenarios.Application, variable string, report func(workload.Event)
 		return nil, fmt.Errorf("application.send.http.before: %w", err)
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	c := &Client{stop: stop, failed: make(chan struct{})}
-	var send func(context.Context, workload.Effect) ([]string, error)
+	c := &Sender{stopped: ctx, stop: stop, failed: make(chan struct{})}
 	if a.Send.HTTP != nil {
-		send = newCaller(*a.Send.HTTP, a.Input, config.Requests, before).send
+		c.send = newCaller(*a.Send.HTTP, a.Input, config.Requests, before).send
 	} else {
 		p := &program{Config: config, within: time.Duration(a.Send.AnswerWithin), log: os.Stderr, inputs: make(chan input)}
-		send = func(ctx context.Context, e workload.Effect) ([]string, error) { return nil, p.send(ctx, e) }
+		c.send = func(ctx context.Context, e workload.Effect) ([]string, error) { return nil, p.send(ctx, e) }
 		c.running.Go(func() {
 			if c.err = p.supervise(ctx); c.err != nil {
 				close(c.failed)
 			}
 		})
 	}
-	c.Client = adapter.NewProducer(report, func(try context.Context, e workload.Effect) ([]string, error) {
-		try, cancel := context.WithCancel(try)
-		defer cancel()
-		defer context.AfterFunc(ctx, cancel)()
-		return send(try, e)
-	})
 	return c, nil
 }
 
-// Stop implements workload.Client. The tries in progress end as unknown.
-func (c *Client) Stop() {
-	c.Client.Stop()
-	c.stop()
+// Send makes one try, and may be called concurrently. It returns the id that the service has returned, if any.
+// An error without refused leaves the outcome unknown.
+func (c *Sender) Send(ctx context.Context, e workload.Effect) (returned []string, refused bool, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(c.stopped, cancel)()
+	returned, err = c.send(ctx, e)
+	_, refused = errors.AsType[refusal](err)
+	return returned, refused, err
 }
 
+// Stop ends the tries in progress as unknown.
+func (c *Sender) Stop() { c.stop() }
+
 // Failed is closed if the user's program cannot be used. Err then says why.
-func (c *Client) Failed() <-chan struct{} { return c.failed }
+func (c *Sender) Failed() <-chan struct{} { return c.failed }
 
 // Err may be called once Failed is closed.
-func (c *Client) Err() error { return fmt.Errorf("application.send.command %w", c.err) }
+func (c *Sender) Err() error { return fmt.Errorf("application.send.command %w", c.err) }
 
 // Close ends the user's program, and waits for it.
-func (c *Client) Close() {
+func (c *Sender) Close() {
 	c.stop()
 	c.running.Wait()
 }

@@ -1,6 +1,4 @@
-//det:ring0
-
-package scenarios
+package services
 
 import (
 	"cmp"
@@ -109,7 +107,7 @@ func matchesStars(pattern, text string) bool {
 func (p CallPattern) flaw() string {
 	method, host, _ := p.parts()
 	isMethod := method == "*" || method != "" && strings.Trim(method, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == ""
-	hasTwoWords := strings.Count(string(p), " ") == 1 && !strings.ContainsFunc(string(p), isControl)
+	hasTwoWords := strings.Count(string(p), " ") == 1 && !strings.ContainsFunc(string(p), form.IsControl)
 	switch {
 	case !isMethod || !hasTwoWords || host == "" || len(p) > maxCallPattern:
 		return `must be a method in capitals, a space, and a host with an optional path, such as "POST api.stripe.com/v1/*" or "MAIL *"`
@@ -126,7 +124,7 @@ func (p CallPattern) flaw() string {
 // flaw returns a clause that says why the response is invalid, or "".
 func (o OutsideResponse) flaw() string {
 	for _, name := range slices.Sorted(maps.Keys(o.Headers)) {
-		if name == "" || strings.ContainsAny(name, " :") || strings.ContainsFunc(name+o.Headers[name], isControl) {
+		if name == "" || strings.ContainsAny(name, " :") || strings.ContainsFunc(name+o.Headers[name], form.IsControl) {
 			return fmt.Sprintf("has the invalid header %.64q", name)
 		}
 	}
@@ -142,27 +140,27 @@ func (o OutsideResponse) flaw() string {
 }
 
 // outsideResponses reads the key application.outside.
-func (r *systemReader) outsideResponses(n *form.Node) (list []OutsideResponse) {
+func (r *reader) outsideResponses(n *form.Node) (list []OutsideResponse) {
 	entries, ok := n.Entries()
 	if n != nil && !ok {
-		r.fail(outsideKey, `must be a mapping of calls to responses, such as {"GET api.example.org/*": '{"rate": 2}'}`)
+		r.Fail(outsideKey, `must be a mapping of calls to responses, such as {"GET api.example.org/*": '{"rate": 2}'}`)
 	}
 	for _, e := range entries {
 		at := form.Join(outsideKey, e.Name)
 		response := r.outsideResponse(at, e)
 		r.Where[at] = e.Where
 		if slices.ContainsFunc(list, func(earlier OutsideResponse) bool { return earlier.To == response.To }) {
-			r.fail(at, "appears twice; remove one of them")
+			r.Fail(at, "appears twice; remove one of them")
 		}
 		if why := response.flaw(); why != "" {
-			r.fail(at, "%s", why)
+			r.Fail(at, "%s", why)
 		}
 		list = append(list, response)
 	}
 	return list
 }
 
-func (r *systemReader) outsideResponse(at string, e form.Entry) OutsideResponse {
+func (r *reader) outsideResponse(at string, e form.Entry) OutsideResponse {
 	response := OutsideResponse{To: CallPattern(e.Name), Status: okStatus}
 	fields, isMapping := e.Value.Entries()
 	if !isMapping {
@@ -173,39 +171,39 @@ func (r *systemReader) outsideResponse(at string, e form.Entry) OutsideResponse 
 		r.Where[path] = field.Where
 		switch field.Name {
 		case "status":
-			status, _ := form.ParseInt(r.text(path, field.Value)) // 0 is out of range
+			status, _ := form.ParseInt(r.Single(path, field.Value)) // 0 is out of range
 			response.Status = int(status)
 		case "body":
 			response.Body = r.responseBody(path, field.Value)
 		case "headers":
 			response.Headers = r.responseHeaders(path, field.Value)
 		default:
-			r.fail(path, `is not one of status, body and headers; put a body of JSON in quotes, as in '{"rate": 2}'`)
+			r.Fail(path, `is not one of status, body and headers; put a body of JSON in quotes, as in '{"rate": 2}'`)
 		}
 	}
 	return response
 }
 
-func (r *systemReader) responseBody(path string, n *form.Node) string {
+func (r *reader) responseBody(path string, n *form.Node) string {
 	r.Where[path] = n.Where()
 	body, ok := n.Scalar()
 	if !ok {
-		r.fail(path, `must be a text; put JSON in quotes, as in '{"rate": 2}', and write "" for an empty body`)
+		r.Fail(path, `must be a text; put JSON in quotes, as in '{"rate": 2}', and write "" for an empty body`)
 	}
 	return body
 }
 
-func (r *systemReader) responseHeaders(path string, n *form.Node) map[string]string {
+func (r *reader) responseHeaders(path string, n *form.Node) map[string]string {
 	if _, isMapping := n.Entries(); !isMapping {
-		r.fail(path, "must be a mapping of names to single values")
+		r.Fail(path, "must be a mapping of names to single values")
 		return nil
 	}
-	return r.texts(path, n)
+	return r.Mapping(path, n)
 }
 
 // outsideContradiction returns the first invalid key about outgoing calls, and a clause that says why.
 // project is nil without a Compose project. a may be nil.
-func (a *Application) outsideContradiction(project *Compose) (key, why string) {
+func (a *Application) outsideContradiction(project *Project) (key, why string) {
 	for i, e := range a.effects() {
 		if e.Calls == "" {
 			continue
@@ -236,11 +234,11 @@ func (a *Application) outsideContradiction(project *Compose) (key, why string) {
 }
 
 // whyUnanswered returns a clause that says why Pestle cannot answer outgoing calls, or "". project may be nil.
-func whyUnanswered(project *Compose) string {
+func whyUnanswered(project *Project) string {
 	switch {
 	case project == nil:
 		return "needs a Compose project, in whose copy Pestle answers the outgoing calls; add compose.files"
-	case project.Allows(AllowNetwork):
+	case project.ReachesNetwork:
 		return "cannot be used while compose.allow has network, because the calls then reach the real hosts; remove one of them"
 	}
 	return ""
@@ -253,4 +251,14 @@ func mailRepeats(e Effect) string {
 		return why + "give this effect the guarantee at-least-once"
 	}
 	return why + "set application.guarantee to at-least-once, and promise no no-repeat"
+}
+
+// OutsideCalls returns the responses to the service's calls to outside hosts, and the calls that are its effects.
+func (p Plan) OutsideCalls() (responses []OutsideResponse, effects []CallPattern) {
+	for _, e := range p.Effects() {
+		if e.Calls != "" {
+			effects = append(effects, e.Calls)
+		}
+	}
+	return p.Application.Outside, effects
 }

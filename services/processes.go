@@ -1,6 +1,4 @@
-//det:ring0
-
-package scenarios
+package services
 
 import (
 	"cmp"
@@ -12,7 +10,6 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/form"
-	"pestle/systems/target"
 )
 
 // This file handles the key application.processes.
@@ -45,6 +42,7 @@ type Readiness struct {
 const (
 	servicesKey = "application.processes"
 	inMemoryKey = "application.in_memory"
+	anyInstance = string(faults.Application) // as a fault's target, any instance that is no store
 	maxServices = 12
 	maxReady    = 110 * second // below the time that a run allows any process for its start
 )
@@ -52,16 +50,16 @@ const (
 func serviceKeys() []form.Key {
 	const at = servicesKey + "[]."
 	return slices.Concat(readinessKeys("application.ready", "application.command"), []form.Key{
-		wordsKey(inMemoryKey, "stores", "The stores that keep nothing on disk, such as an emulator or a cache, by the name of their process or Compose service. The standard faults never end them. Their outages only cut the instances' connections."),
+		form.WordsKey(inMemoryKey, "stores", "The stores that keep nothing on disk, such as an emulator or a cache, by the name of their process or Compose service. The standard faults never end them. Their outages only cut the instances' connections."),
 		{Path: servicesKey, Shape: form.List, Lo: 1, Hi: maxServices, About: "Named programs, such as an API, a worker and a database, beside or in place of application.command. The stores start first, then application.prepare runs, and then the others start, with application.command last. Each waits until the one before it is ready."},
 		{Path: at + "name", Shape: form.Slug, About: "The name, such as db. It is required unless service is set. As a fault's target, db is a random instance and db-2 is the second, whose log is application-db-2.log. Every command can use {db.listen}, {db.host}, {db.port} and {db.dir}, or {db-2.port} and so on for a particular instance."},
-		{Path: at + "command", Shape: form.Command, Lo: 1, Hi: maxClientWords, About: "The command that runs one instance in the foreground. It is required unless service is set. It has the placeholders of application.command, and {dir}, a directory of the instance's own that starts empty."},
+		{Path: at + "command", Shape: form.Command, Lo: 1, Hi: form.MaxCommandWords, About: "The command that runs one instance in the foreground. It is required unless service is set. It has the placeholders of application.command, and {dir}, a directory of the instance's own that starts empty."},
 		{Path: at + "env", Shape: form.Any, Form: "a mapping of names to single values", About: "Variables for this process's commands, in addition to application.env."},
 		{Path: at + "instances", Shape: form.Number, Lo: 1, Hi: maxInstances, Default: "1", About: "The number of instances. An instance that exits is restarted."},
-		{Path: at + "prepare", Shape: form.Command, Lo: 1, Hi: maxClientWords, About: "A command that runs once for each instance, before its first start, such as initdb. It must succeed within two minutes."},
+		{Path: at + "prepare", Shape: form.Command, Lo: 1, Hi: form.MaxCommandWords, About: "A command that runs once for each instance, before its first start, such as initdb. It must succeed within two minutes."},
 		{Path: at + "store", Shape: form.Any, Form: "true or false", Default: "false", About: "Whether the process keeps data and handles no inputs itself. A store needs the key ready. It starts first and stops last, and the fault target application leaves it out."},
 		{Path: at + "user", Shape: form.Any, Form: "a user name, or UID:GID", About: "The user that runs this process's commands and owns {dir}, if Pestle runs as root. The last such user that runs no store also owns {data}. Otherwise they run as you. If the user cannot reach the run's directory, {dir} is a temporary directory until the run ends. If the user cannot enter the scenario's directory, the commands run in {dir}."},
-		{Path: at + "stop_signal", Shape: form.Choice, Choices: target.StopSignals(), Default: "SIGTERM", About: "The signal that stops an instance gracefully. PostgreSQL needs SIGINT, or it waits for its clients."},
+		{Path: at + "stop_signal", Shape: form.Choice, Choices: form.StopSignals(), Default: "SIGTERM", About: "The signal that stops an instance gracefully. PostgreSQL needs SIGINT, or it waits for its clients."},
 	}, readinessKeys(at+"ready", "this process"))
 }
 
@@ -70,31 +68,31 @@ func readinessKeys(at, of string) []form.Key {
 		{Path: at, Shape: form.Map, About: "The check that an instance of " + of + " is ready, after each start. Set exactly one of port, http, command and log, which can have placeholders. Without a check, an instance is ready at once."},
 		{Path: at + ".port", Shape: form.Any, Form: "true, a port or host:port", About: "A port that accepts connections. With true, it is the instance's own address, {listen}."},
 		{Path: at + ".http", Shape: form.Text, Hi: form.MaxWord, About: "A URL, or a path at {listen} such as /health, that answers a GET request with a status below 400."},
-		{Path: at + ".command", Shape: form.Command, Lo: 1, Hi: maxClientWords, About: "A command that succeeds, such as pg_isready."},
+		{Path: at + ".command", Shape: form.Command, Lo: 1, Hi: form.MaxCommandWords, About: "A command that succeeds, such as pg_isready."},
 		{Path: at + ".log", Shape: form.Text, Hi: form.MaxWord, About: "Text that the instance has written to its standard output or standard error since its start."},
 		{Path: at + ".within", Shape: form.Duration, Lo: second, Hi: maxReady, Default: "30s", About: "How long the first start may take. After that, or if the instance exits first, the run ends with an error that quotes its log."},
 	}
 }
 
 // services reads application.processes.
-func (r *systemReader) services(list *form.Node) (all []Service) {
+func (r *reader) services(list *form.Node) (all []Service) {
 	items, _ := list.Items()
 	for i, n := range items {
 		at := servicesKey + "." + strconv.Itoa(i) + "."
 		s := Service{
-			Name: r.Text(at + "name"), Command: r.List(at+"command", nil), Env: r.texts(at+"env", n.At("env")),
+			Name: r.Text(at + "name"), Command: r.List(at+"command", nil), Env: r.Mapping(at+"env", n.At("env")),
 			Instances: int(r.Number(at + "instances")), Prepare: r.List(at+"prepare", nil), Ready: r.readiness(at+"ready", n.At("ready")),
-			Store: r.flag(at+"store", n.At("store")), StopSignal: r.Text(at + "stop_signal"),
+			Store: r.Flag(at+"store", n.At("store")), StopSignal: r.Text(at + "stop_signal"),
 		}
 		if s.Compose = r.Text(at + "service"); s.Compose != "" {
 			if s.Name = cmp.Or(s.Name, processName(s.Compose)); n.At("stop_signal") == nil {
 				s.StopSignal = ""
 			}
 		} else if s.Name == "" || s.Command == nil {
-			r.fail(strings.TrimSuffix(at, "."), "needs the keys name and command")
+			r.Fail(strings.TrimSuffix(at, "."), "needs the keys name and command")
 		}
 		if user := n.At("user"); user != nil {
-			s.User = r.text(at+"user", user)
+			s.User = r.Single(at+"user", user)
 		}
 		all = append(all, s)
 	}
@@ -102,11 +100,11 @@ func (r *systemReader) services(list *form.Node) (all []Service) {
 }
 
 // markInMemory reads application.in_memory.
-func (r *systemReader) markInMemory(a *Application, list *form.Node) {
-	for _, name := range r.names(inMemoryKey, list) {
+func (r *reader) markInMemory(a *Application, list *form.Node) {
+	for _, name := range r.Names(inMemoryKey, list) {
 		i := slices.IndexFunc(a.Processes, func(s Service) bool { return s.Store && (s.Name == name || s.Compose == name) })
 		if i < 0 {
-			r.fail(inMemoryKey, "has %.64q, which is no store; name a process with store: true, or a service of application.stores", name)
+			r.Fail(inMemoryKey, "has %.64q, which is no store; name a process with store: true, or a service of application.stores", name)
 			continue
 		}
 		a.Processes[i].InMemory = true
@@ -114,7 +112,7 @@ func (r *systemReader) markInMemory(a *Application, list *form.Node) {
 }
 
 // readiness reads a check, and expands its short forms. It returns nil if there is none.
-func (r *systemReader) readiness(at string, n *form.Node) *Readiness {
+func (r *reader) readiness(at string, n *form.Node) *Readiness {
 	if n == nil {
 		return nil
 	}
@@ -125,14 +123,14 @@ func (r *systemReader) readiness(at string, n *form.Node) *Readiness {
 	if n.At("port") == nil {
 		return c
 	}
-	switch c.Port = r.text(at+".port", n.At("port")); {
+	switch c.Port = r.Single(at+".port", n.At("port")); {
 	case strings.EqualFold(c.Port, "true"):
 		c.Port = "{listen}"
 	case strings.Contains(c.Port, ":") || strings.HasSuffix(c.Port, "listen}"):
 	case strings.HasSuffix(c.Port, ".port}") || form.ValidAddress("localhost:"+c.Port):
 		c.Port = "{listen.host}:" + c.Port
 	default:
-		r.fail(at+".port", "is %.64q; write true for the instance's own address, a port, or host:port", c.Port)
+		r.Fail(at+".port", "is %.64q; write true for the instance's own address, a port, or host:port", c.Port)
 	}
 	return c
 }
@@ -167,13 +165,13 @@ func (a *Application) Service(name string) Service {
 }
 
 // Instance returns the service's instance n, counting from 1.
-func (s Service) Instance(n int) Process {
+func (s Service) Instance(n int) faults.Process {
 	name := strings.TrimSuffix(anyInstance+"-"+s.Name, "-") + "-" + strconv.Itoa(n)
-	return Process{Name: name, Role: faults.Application, Number: n, Service: s.Name, Store: s.Store}
+	return faults.Process{Name: name, Role: faults.Application, Number: n, Service: s.Name, Store: s.Store}
 }
 
 // cast lists the application's processes in the order in which they start. a may be nil.
-func (a *Application) cast() (list []Process) {
+func (a *Application) cast() (list []faults.Process) {
 	for _, s := range a.Services() {
 		for n := 1; n <= s.Instances; n++ {
 			list = append(list, s.Instance(n))
@@ -182,15 +180,31 @@ func (a *Application) cast() (list []Process) {
 	return list
 }
 
-// targets lists the processes that a fault's target such as application, db or db-2 stands for.
-// a may be nil.
-func (a *Application) targets(word string) (names []string) {
-	for _, p := range a.cast() {
-		if word == anyInstance && !p.Store || p.Service != "" && (word == p.Service || anyInstance+"-"+word == p.Name) {
-			names = append(names, p.Name)
+// Instances lists the application's processes in the order in which they start, with the spares last.
+func (p Plan) Instances() []faults.Process {
+	return append(p.Application.cast(), p.spareInstances()...)
+}
+
+// Cast lists all processes of the run, with the application's last.
+func (p Plan) Cast() []faults.Process { return slices.Concat(p.Others, p.Instances()) }
+
+// Targets lists the processes that a fault's target such as application, db or db-2 stands for.
+func (p Plan) Targets(word string) (names []string) {
+	for _, in := range p.Application.cast() {
+		if word == anyInstance && !in.Store || in.Service != "" && (word == in.Service || anyInstance+"-"+word == in.Name) {
+			names = append(names, in.Name)
 		}
 	}
 	return names
+}
+
+// targetWords lists the fault targets that stand for several instances.
+func (a *Application) targetWords() []string {
+	words := []string{anyInstance}
+	for _, s := range a.Processes {
+		words = append(words, s.Name)
+	}
+	return words
 }
 
 // servicesContradiction returns the first invalid key of the application's programs, and why.
@@ -214,7 +228,7 @@ func (a *Application) servicesContradiction() (key, why string) {
 	if last.Compose != "" {
 		return "", ""
 	}
-	if key, why := (&ClientProgram{Command: last.Command, Env: a.Env, StartWithin: second}).contradiction(); key != "" {
+	if key, why := form.ProgramContradiction(last.Command, a.Env); key != "" {
 		return key, why
 	}
 	return a.Ready.contradiction()
@@ -228,26 +242,26 @@ func (s Service) contradiction() (key, why string) {
 	switch {
 	case !form.ValidSlug(s.Name) || numbered || strings.HasSuffix(s.Name, "-"):
 		return "name", fmt.Sprintf("is %.64q; it must be a name from a-z, 0-9 and - that does not end like an instance's, in - or -NUMBER", s.Name)
-	case hasRole && role != faults.Service && !hidesClients || slices.Contains(reservedNames(), s.Name):
+	case hasRole && role != faults.Service && !hidesClients || slices.Contains(ReservedNames(), s.Name):
 		return "name", "is " + s.Name + ", which already has a meaning as a fault's target or a placeholder; choose another, such as my-" + s.Name
 	case s.Instances < 1 || s.Instances > maxInstances:
 		return "instances", fmt.Sprintf("must be in 1..%d", maxInstances)
-	case s.StopSignal != "" && !slices.Contains(target.StopSignals(), s.StopSignal):
-		return "stop_signal", "must be one of " + strings.Join(target.StopSignals(), ", ")
+	case s.StopSignal != "" && !slices.Contains(form.StopSignals(), s.StopSignal):
+		return "stop_signal", "must be one of " + strings.Join(form.StopSignals(), ", ")
 	case s.Store && s.Ready == nil && s.Compose == "":
 		return "ready", "is missing; the other processes wait for a store, so add a check such as ready: {port: true}"
 	}
 	if key, why := s.Ready.contradiction(); key != "" || s.Compose != "" {
 		return key, why
 	}
-	return (&ClientProgram{Command: s.Command, Env: s.Env, StartWithin: second}).contradiction()
+	return form.ProgramContradiction(s.Command, s.Env)
 }
 
 // contradiction returns the first invalid key, and why. c may be nil.
 func (c *Readiness) contradiction() (key, why string) {
 	switch {
 	case c == nil:
-	case len(without(c.texts(), "")) != 1:
+	case len(slices.DeleteFunc(c.texts(), func(text string) bool { return text == "" })) != 1:
 		return "ready", "must have exactly one of the keys port, http, command and log"
 	case c.HTTP != "" && !strings.HasPrefix(c.HTTP, "http://") && !strings.HasPrefix(c.HTTP, "https://"):
 		return "ready.http", fmt.Sprintf("is %.100q; it must start with /, http:// or https://", c.HTTP)
@@ -267,19 +281,19 @@ func (c *Readiness) texts() []string {
 
 // checkServices rejects the keys that belong to a missing application.command, and placeholders
 // that seem to mean a process but have no value.
-func (s Scenario) checkServices() error {
-	a := s.most.Application
+func (s scenario) checkServices() error {
+	a := s.Application
 	if len(a.Processes) == 0 && !a.OwnInputs() {
 		return nil
 	}
 	for _, path := range []string{"application.instances", "application.ready"} {
 		if len(a.Command) == 0 && s.hasKey(path) && !s.hasKey("application.service") {
-			return s.contradiction(path, "belongs to application.command; move it into an entry of application.processes")
+			return s.Reject(path, "belongs to application.command; move it into an entry of application.processes")
 		}
 	}
 	for _, use := range a.placeholderUses() {
 		if why := a.unknownPlaceholder(strings.Join(use.texts, " "), use.listens); why != "" {
-			return s.contradiction(use.path, "%s", why)
+			return s.Reject(use.path, "%s", why)
 		}
 	}
 	return nil

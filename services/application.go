@@ -1,6 +1,4 @@
-//det:ring0
-
-package scenarios
+package services
 
 import (
 	"cmp"
@@ -8,10 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/form"
+	"pestle/internal/phrase"
 	"pestle/internal/worlds"
+	"pestle/services/check"
 	"pestle/workload"
 )
 
@@ -87,7 +86,7 @@ func guarantees() []string {
 
 func applicationKeys() []form.Key {
 	command := func(path string, required bool, about string) form.Key {
-		return form.Key{Path: path, Shape: form.Command, Lo: 1, Hi: maxClientWords, Required: required, About: about}
+		return form.Key{Path: path, Shape: form.Command, Lo: 1, Hi: form.MaxCommandWords, Required: required, About: about}
 	}
 	return withEffectItems(slices.Concat([]form.Key{
 		{Path: applicationKey, Shape: form.Map, About: "Your own service, which reads workload.topic with any client library. Pestle starts it, injects faults into it, and checks its effects. It requires real processes."},
@@ -101,16 +100,15 @@ func applicationKeys() []form.Key {
 		command("application.prepare", false, "A command that runs once before the brokers start, for example to empty the application's store. If application.processes has stores, it runs when they are ready. It must succeed within two minutes."),
 		{Path: effectsKey, Shape: form.Map, OrList: true, Lo: 1, Hi: maxEffects, Required: true, About: "Where the application's effects appear. Set exactly one of command, topic and calls. If each input must have several effects, list one such mapping for each, with a name."},
 		command("application.effects.command", false, "A command that prints one line for each effect in the store, oldest first. Each line contains the ids of its inputs. The command runs twice a second, and with faults: standard as often as a quarter of the time allows."),
-		{Path: "application.effects.topic", Shape: form.Text, Hi: maxLiteralName, About: "A topic to which the application publishes one message for each input. Each message contains the id of its input. Pestle creates the topic, and reads only committed messages."},
+		{Path: "application.effects.topic", Shape: form.Text, Hi: MaxLiteralName, About: "A topic to which the application publishes one message for each input. Each message contains the id of its input. Pestle creates the topic, and reads only committed messages."},
 	}, outsideKeys(), nameKeys(), sendKeys(), serviceKeys(), projectApplicationKeys(), []form.Key{
 		{Path: "application.guarantee", Shape: form.Choice, Choices: guarantees(), Default: history.EffectsAtLeastOnce, About: "How many effects an input may have. With exactly-once it has one, even if a producer's retry stored it twice. With once-per-copy, such an input may have one effect for each copy, as with Kafka's transactions."},
 		{Path: "application.order", Shape: form.Choice, Choices: []string{"none", "by-key"}, Default: "none", About: "With by-key, inputs with the same key must have their first effects in the order in which they were published."},
 	}, invariantKeys(), promiseKeys(), pendingKeys()))
 }
 
-// applicationOf returns the application of a scenario, or nil. Its directory and environment
-// come from Scenario.withApplicationFiles.
-func applicationOf(v form.Values) *Application {
+// Read returns the application of a scenario, or nil. Plan.Complete adds its directory and its free-form keys.
+func Read(v form.Values) *Application {
 	if v.Has("application.builtin") {
 		a := &Application{
 			Builtin: v.Text("application.builtin"), Instances: int(v.Number("application.instances")), Channel: v.Text("application.channel"),
@@ -135,32 +133,22 @@ func applicationOf(v form.Values) *Application {
 	return a
 }
 
-// withApplicationFiles completes the scenario's application with its free-form keys and the
-// absolute path of its directory.
-func (s Scenario) withApplicationFiles(dir string, root *form.Node) (Scenario, error) {
-	r, a := &systemReader{Values: s.file}, *s.most.Application
+// complete returns the application with its free-form keys and the absolute path of its directory.
+// brokers lists the Compose services of the brokers.
+func (a Application) complete(v form.Values, root *form.Node, dir string, brokers []string) (*Application, error) {
+	r := &reader{form.FreeReader{Values: v}}
 	a.Effects = slices.Clone(a.Effects)
 	n := root.At(applicationKey)
-	a.Dir, a.Env = dir, r.texts("application.env", n.At("env"))
+	a.Dir, a.Env = dir, r.Mapping("application.env", n.At("env"))
 	a.Ready, a.Processes = r.readiness("application.ready", n.At("ready")), r.services(n.At("processes"))
 	if a.OwnInputs() && a.Send.HTTP != nil {
 		r.request(a.Send.HTTP, n.At("send").At("http"))
 	}
 	a.Outside = r.outsideResponses(n.At("outside"))
 	a.Promises = r.promises(n.At("promises"))
-	r.addProjectServices(&a, n, s.Target)
+	r.addProjectServices(&a, n, brokers)
 	r.markInMemory(&a, n.At("in_memory"))
-	s.most.Application = &a
-	s.properties = distinct(slices.Concat(s.properties, a.properties()))
-	return s, r.err
-}
-
-// instances lists the names of the application's processes. a may be nil.
-func (a *Application) instances() (names []string) {
-	for _, p := range a.cast() {
-		names = append(names, p.Name)
-	}
-	return names
+	return &a, r.Err
 }
 
 // properties lists the properties that follow from the application's promises. a may be nil.
@@ -168,24 +156,24 @@ func (a *Application) properties() []string {
 	if a == nil {
 		return nil
 	}
-	list := []string{checker.NoLostEffects}
+	list := []string{check.NoLostEffects}
 	if a.repeatsCount() {
-		list = append(list, checker.NoRepeatedEffects)
+		list = append(list, check.NoRepeatedEffects)
 	}
-	list = append(list, checker.NoPhantomEffects)
+	list = append(list, check.NoPhantomEffects)
 	if a.OrderByKey {
-		list = append(list, checker.EffectOrder)
+		list = append(list, check.EffectOrder)
 	}
 	if len(a.Invariant) > 0 {
-		list = append(list, checker.ApplicationInvariant)
+		list = append(list, check.ApplicationInvariant)
 	}
-	return append(list, checker.ApplicationProgress)
+	return append(list, check.ApplicationProgress)
 }
 
-// applicationContradiction returns the first invalid key of the workload's application, and a
+// applicationContradiction returns the first invalid key of the application, and a
 // clause that says why.
-func (w Workload) applicationContradiction() (key, why string) {
-	a := w.Application
+func (p Plan) applicationContradiction() (key, why string) {
+	a, w := p.Application, p.Workload
 	if a == nil {
 		return "", ""
 	}
@@ -199,7 +187,7 @@ func (w Workload) applicationContradiction() (key, why string) {
 		return key, why
 	}
 	switch {
-	case slices.ContainsFunc(w.Consumers, func(c Consumer) bool { return c.Channel == a.Channel }):
+	case slices.ContainsFunc(w.Consumers, func(c workload.ConsumerPlan) bool { return c.Channel == a.Channel }):
 		return "channel", fmt.Sprintf("is %.64q; it must be a channel that is not in workload.channels, or Pestle's consumers would take the application's messages", a.Channel)
 	case a.Instances < 1 || a.Instances > maxInstances:
 		return "instances", fmt.Sprintf("must be in 1..%d", maxInstances)
@@ -216,21 +204,21 @@ func (w Workload) applicationContradiction() (key, why string) {
 }
 
 // validateApplication checks the application of a plan.
-func (w Workload) validateApplication() error {
-	if key, why := w.applicationContradiction(); key != "" {
-		return fmt.Errorf("application.%s %s", key, why)
+func (p Plan) validateApplication() error {
+	if key, why := p.applicationContradiction(); key != "" {
+		return fmt.Errorf("workload: application.%s %s", key, why)
 	}
-	if a := w.Application; a != nil && a.Builtin == "" && !strings.HasPrefix(a.Dir, "/") {
-		return fmt.Errorf("application.dir is %.200q; it must be an absolute path", a.Dir)
+	if a := p.Application; a != nil && a.Builtin == "" && !strings.HasPrefix(a.Dir, "/") {
+		return fmt.Errorf("workload: application.dir is %.200q; it must be an absolute path", a.Dir)
 	}
 	return nil
 }
 
 // checkApplication rejects the keys that cannot be combined with an application.
-func (s Scenario) checkApplication() error {
-	switch a := s.most.Application; {
+func (s scenario) checkApplication() error {
+	switch a := s.Application; {
 	case a == nil && s.hasKey(applicationKey):
-		return s.contradiction(applicationKey, "needs the key command, service, processes or builtin")
+		return s.Reject(applicationKey, "needs the key command, service, processes or builtin")
 	case a == nil:
 		return nil
 	case a.Builtin != "":
@@ -238,47 +226,44 @@ func (s Scenario) checkApplication() error {
 			return err
 		}
 	}
-	if key, why := s.most.applicationContradiction(); key != "" {
-		return s.contradiction(form.Join(applicationKey, key), "%s", why)
+	if key, why := s.applicationContradiction(); key != "" {
+		return s.Reject(form.Join(applicationKey, key), "%s", why)
 	}
-	for _, t := range s.variants() {
-		if r, one := t.OneChannel(); one && !s.most.Application.OwnInputs() {
-			return s.contradiction(applicationKey, "needs a channel of its own, which is not possible with %s: %s", r.With, r.Why)
+	if s.OneChannel != "" && !s.Application.OwnInputs() {
+		return s.Reject(applicationKey, "needs a channel of its own, which is not possible with %s", s.OneChannel)
+	}
+	for _, path := range []string{"features", "process", "workload.defer"} {
+		if s.hasKey(path) && s.Application.Builtin == "" { // a system with a copier neither delays nor removes messages
+			return s.Reject(path, "cannot be used with an application, whose inputs must all be due at once and stay in the topic; remove it")
 		}
 	}
-	for _, path := range []string{"features", processKey, "workload.defer"} {
-		if s.hasKey(path) && s.most.Application.Builtin == "" { // a system with a copier neither delays nor removes messages
-			return s.contradiction(path, "cannot be used with an application, whose inputs must all be due at once and stay in the topic; remove it")
-		}
+	if s.Workload.ConsumeAfterChaos {
+		return s.Reject("workload.consume", "is after-chaos, but an application reads the topic throughout the run; remove it")
 	}
-	if s.most.ConsumeAfterChaos {
-		return s.contradiction("workload.consume", "is after-chaos, but an application reads the topic throughout the run; remove it")
-	}
-	return firstError(s.checkInputs(), s.checkEffectTopics(), s.checkLiteralNames(), s.checkServices(), s.checkDeadLetters())
+	return cmp.Or(s.checkInputs(), s.checkEffectTopics(), s.checkLiteralNames(), s.checkServices(), s.checkDeadLetters())
 }
 
 // checkBuiltin rejects a built-in application that the target lacks, and the keys that describe
 // a program of the user's.
-func (s Scenario) checkBuiltin() error {
-	if kind, _ := s.Target.Describe(); !kind.Copier {
-		return s.contradiction("application.builtin", "cannot be used with %s, for which Pestle has no copier; name a program in application.command", s.Target.Kind)
+func (s scenario) checkBuiltin() error {
+	if !s.Target.HasCopier {
+		return s.Reject("application.builtin", "cannot be used with %s, for which Pestle has no copier; name a program in application.command", s.Target.Kind)
 	}
 	for _, key := range []string{"command", "env", "input", "keys", "prepare", "order", "effects.command", "id", "send", "ready", "processes", "service", "stores", "in_memory", "effects.service", "promises", "invariant", "dead_letters", "pending", "effects.calls", "outside"} {
 		if path := form.Join(applicationKey, key); s.hasKey(path) {
-			return s.contradiction(path, "cannot be used with application.builtin; remove one of them")
+			return s.Reject(path, "cannot be used with application.builtin; remove one of them")
 		}
 	}
 	return nil
 }
 
-// applicationRunsIn returns an error if the given world cannot run the application. a may be
-// nil.
-func applicationRunsIn(world string, t Target, a *Application) error {
-	if a == nil || t.InProject() {
+// RunsIn returns an error if a world cannot run the plan's application.
+func (p Plan) RunsIn(world string) error {
+	if p.Application == nil || p.Target.InProject {
 		return nil
 	}
 	needs := worlds.UserPrograms
-	if a.Builtin != "" { // it is Pestle's own program
+	if p.Application.Builtin != "" { // it is Pestle's own program
 		needs = worlds.Processes
 	}
 	if !worlds.Has(world, needs) {
@@ -307,7 +292,7 @@ func (a *Application) describe(b *strings.Builder) {
 		case s.Name != "":
 			program = s.Name + ": " + program
 		}
-		fmt.Fprintf(b, "app       %s, %s", program, counted(int64(s.Instances), "instance"))
+		fmt.Fprintf(b, "app       %s, %s", program, phrase.Count(s.Instances, "instance", "instances"))
 		if s.Name == "" && !a.OwnInputs() {
 			b.WriteString(" on channel " + a.Channel)
 		}

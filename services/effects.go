@@ -1,6 +1,4 @@
-//det:ring0
-
-package scenarios
+package services
 
 import (
 	"cmp"
@@ -81,11 +79,11 @@ func (a *Application) effects() []Effect {
 // Effects lists the effects of the plan's application, whether the scenario has one mapping or a list. In
 // an existing cluster, a topic has the same per-run suffix as the workload's topic.
 func (p Plan) Effects() []Effect {
-	list := p.Workload.Application.effects()
-	suffix := strings.TrimPrefix(p.Workload.Topic, p.withoutRunSuffix().Workload.Topic)
+	list := p.Application.effects()
+	suffix := p.Workload.RunSuffix
 	for i, e := range list {
 		if e.Output != "" && suffix != "" {
-			list[i].Output = e.Output[:min(len(e.Output), maxName-len(suffix))] + suffix
+			list[i].Output = e.Output[:min(len(e.Output), form.MaxName-len(suffix))] + suffix
 		}
 	}
 	return list
@@ -187,9 +185,9 @@ func (e Effect) kinds() (kinds int) {
 }
 
 // checkEffectTopics rejects a second topic in an existing cluster, whose name the service could not learn.
-func (s Scenario) checkEffectTopics() error {
-	if keys := s.most.Application.topicKeys(); len(keys) > 1 && s.Target.Existing() {
-		return s.contradiction(keys[1], "is a second topic, but in an existing cluster each run has new topics, and {output} names only the first; list this effect with a command")
+func (s scenario) checkEffectTopics() error {
+	if keys := s.Application.topicKeys(); len(keys) > 1 && s.Target.Existing {
+		return s.Reject(keys[1], "is a second topic, but in an existing cluster each run has new topics, and {output} names only the first; list this effect with a command")
 	}
 	return nil
 }

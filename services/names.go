@@ -1,15 +1,11 @@
-//det:ring0
-
-package scenarios
+package services
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
 	"pestle/internal/form"
-	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -18,7 +14,27 @@ import (
 // OutputChannel is the channel on which the harness reads an application's output topic.
 const OutputChannel = "pestle"
 
-const maxLiteralName = 249 // Kafka's limit, and just below AMQP's
+// MaxLiteralName is the length of the longest name of a topic or group. It is Kafka's limit, and just below AMQP's.
+const MaxLiteralName = 249
+
+// everyField is the Names.Field that makes each member of a JSON input a field.
+const everyField = "*"
+
+// Names has the fields of target.Names, which documents them. Either converts to the other.
+type Names struct {
+	Topic, Channel                        string
+	Group, Queue, QueueType, ExchangeType string
+	RoutingKey, ContentType               string
+	Subject, Field                        string
+}
+
+// NamesOf returns the literal names of a topic, or the zero value.
+func (t Target) NamesOf(topic string) Names {
+	if i := slices.IndexFunc(t.Names, func(n Names) bool { return n.Topic == topic }); i >= 0 {
+		return t.Names[i]
+	}
+	return Names{}
+}
 
 const declaredByKey, declaredByService = "application.declared_by", "service"
 
@@ -31,7 +47,7 @@ func declaredByKeyOf() form.Key {
 
 func nameKeys() []form.Key {
 	text := func(name, about string) form.Key {
-		return form.Key{Path: "application." + name, Shape: form.Text, Hi: maxLiteralName, About: about}
+		return form.Key{Path: "application." + name, Shape: form.Text, Hi: MaxLiteralName, About: about}
 	}
 	choice := func(name, about string, choices ...string) form.Key {
 		return form.Key{Path: "application." + name, Shape: form.Choice, Choices: choices, Default: choices[0], About: about}
@@ -53,7 +69,7 @@ func nameKeys() []form.Key {
 }
 
 // literalNames returns the names that a scenario gives for its input and output topics.
-func literalNames(v form.Values, a *Application) (list []target.Names) {
+func literalNames(v form.Values, a *Application) (list []Names) {
 	add := func(prefix, topic, channel string) {
 		given := func(key string) string {
 			if !v.Has(prefix + key) {
@@ -61,11 +77,11 @@ func literalNames(v form.Values, a *Application) (list []target.Names) {
 			}
 			return v.Text(prefix + key)
 		}
-		n := target.Names{
+		n := Names{
 			Group: given("group"), Queue: given("queue"), QueueType: given("queue_type"), ExchangeType: given("exchange_type"),
 			RoutingKey: given("routing_key"), ContentType: given("content_type"), Subject: given("subject"), Field: given("field"),
 		}
-		if n != (target.Names{}) {
+		if n != (Names{}) {
 			n.Topic, n.Channel = topic, channel
 			list = append(list, n)
 		}
@@ -80,8 +96,8 @@ func literalNames(v form.Values, a *Application) (list []target.Names) {
 }
 
 // checkLiteralNames rejects the names that the target or the way of sending has no use for.
-func (s Scenario) checkLiteralNames() error {
-	a, in := s.most.Application, s.Target.NamesOf(s.most.Topic)
+func (s scenario) checkLiteralNames() error {
+	a, in := s.Application, s.Target.NamesOf(s.Workload.Topic)
 	if err := s.checkOutputNames(); err != nil {
 		return err
 	}
@@ -94,42 +110,42 @@ func (s Scenario) checkLiteralNames() error {
 			return err
 		}
 		if a.OwnInputs() && name != "group" && name != "queue" {
-			return s.contradiction(k.Path, "describes Pestle's own producer, which application.send replaces; remove it")
+			return s.Reject(k.Path, "describes Pestle's own producer, which application.send replaces; remove it")
 		}
 	}
 	var members map[string]json.RawMessage
 	switch {
 	case in.Group != "" && s.hasKey("application.channel"):
-		return s.contradiction("application.channel", "is replaced by application.group; remove one of them")
+		return s.Reject("application.channel", "is replaced by application.group; remove one of them")
 	case in.QueueType != "" && in.Queue == "":
-		return s.contradiction("application.queue_type", "applies only with application.queue")
+		return s.Reject("application.queue_type", "applies only with application.queue")
 	case strings.ContainsAny(in.Subject, "*> "):
-		return s.contradiction("application.subject", "is %q; Pestle publishes to it, so it cannot have a wildcard or a space", in.Subject)
-	case in.Field == target.EveryField && json.Unmarshal(a.Input.Body(workload.ID{Producer: 1, Counter: 1}), &members) != nil:
-		return s.contradiction("application.input", "must be a JSON object, because application.field is %q", in.Field)
+		return s.Reject("application.subject", "is %q; Pestle publishes to it, so it cannot have a wildcard or a space", in.Subject)
+	case in.Field == everyField && json.Unmarshal(a.Input.Body(workload.ID{Producer: 1, Counter: 1}), &members) != nil:
+		return s.Reject("application.input", "must be a JSON object, because application.field is %q", in.Field)
 	}
 	return nil
 }
 
 // checkLiteralName rejects the key at a path, which gives a name of some kind, if nothing has a use for it.
-func (s Scenario) checkLiteralName(path, name string) error {
-	switch kind, _ := s.Target.Describe(); {
-	case len(kind.Names) == 0:
-		return s.contradiction(path, "does not apply to %s; use application.channel, or send the inputs with application.send", kind.Name)
-	case !slices.Contains(kind.Names, name):
-		return s.contradiction(path, "does not apply to %s, which takes: %s", kind.Name, strings.Join(kind.Names, ", "))
-	case s.most.Application.Builtin != "" || s.most.Client == target.ByCommand:
-		return s.contradiction(path, "cannot be used with application.builtin or workload.client.command, which use Pestle's names; remove it")
-	case s.Target.Existing():
-		return s.contradiction(path, "cannot be used with an existing cluster, where it could name your real data; give the service {topic} and {channel}")
+func (s scenario) checkLiteralName(path, name string) error {
+	switch t := s.Target; {
+	case len(t.NameKeys) == 0:
+		return s.Reject(path, "does not apply to %s; use application.channel, or send the inputs with application.send", t.Kind)
+	case !slices.Contains(t.NameKeys, name):
+		return s.Reject(path, "does not apply to %s, which takes: %s", t.Kind, strings.Join(t.NameKeys, ", "))
+	case s.Application.Builtin != "" || s.Workload.HasClientProgram:
+		return s.Reject(path, "cannot be used with application.builtin or workload.client.command, which use Pestle's names; remove it")
+	case s.Target.Existing:
+		return s.Reject(path, "cannot be used with an existing cluster, where it could name your real data; give the service {topic} and {channel}")
 	}
 	return nil
 }
 
 // checkOutputNames is checkLiteralNames for the topics with effects.
-func (s Scenario) checkOutputNames() error {
-	a := s.most.Application
-	readers := map[string]string{s.Target.NamesOf(s.most.Topic).Queue: "application.queue, so Pestle would take the service's inputs; name the queue of its outputs"}
+func (s scenario) checkOutputNames() error {
+	a := s.Application
+	readers := map[string]string{s.Target.NamesOf(s.Workload.Topic).Queue: "application.queue, so Pestle would take the service's inputs; name the queue of its outputs"}
 	for i, e := range a.effects() {
 		at := form.Join(applicationKey, a.effectKey(i))
 		for _, k := range nameKeys() {
@@ -142,51 +158,29 @@ func (s Scenario) checkOutputNames() error {
 				return err
 			}
 			if e.Output == "" {
-				return s.contradiction(path, "applies only with %s.topic", at)
+				return s.Reject(path, "applies only with %s.topic", at)
 			}
 		}
 		queue := s.Target.NamesOf(e.Output).Queue
 		if queue != "" && readers[queue] != "" {
-			return s.contradiction(at+".queue", "is also %s", readers[queue])
+			return s.Reject(at+".queue", "is also %s", readers[queue])
 		}
 		readers[queue] = "the queue of the effect " + e.Name + ", so their messages cannot be told apart; remove one of the two"
 	}
 	return nil
 }
 
-// invalidName returns the scenario key of a topic or group whose name the target does not take,
-// and a clause that says why.
-func (w Workload) invalidName(t Target) (key, why string) {
-	names, punctuation, longest := [][2]string{{"workload.topic", w.Topic}}, "._-", maxName
-	kind, _ := t.Describe()
-	if a := w.Application; a != nil {
-		for i, e := range a.effects() {
-			if e.Output != "" {
-				names = append(names, [2]string{"application." + a.effectKey(i) + ".topic", e.Output})
-			}
-		}
-		channelKey := "application.channel"
-		if t.NamesOf(w.Topic).Group != "" {
-			channelKey = "application.group"
-		}
-		names = append(names, [2]string{channelKey, a.Channel})
-		if kind.Punctuation != "" && !t.Existing() {
-			punctuation, longest = kind.Punctuation, maxLiteralName
+// brokerNames lists the topics with effects and the application's channel, each after its scenario key.
+func (p Plan) brokerNames() (names [][2]string) {
+	a := p.Application
+	for i, e := range a.effects() {
+		if e.Output != "" {
+			names = append(names, [2]string{"application." + a.effectKey(i) + ".topic", e.Output})
 		}
 	}
-	foreign := func(r rune) bool {
-		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && !strings.ContainsRune(punctuation, r)
+	channelKey := "application.channel"
+	if p.Target.NamesOf(p.Workload.Topic).Group != "" {
+		channelKey = "application.group"
 	}
-	for _, n := range names {
-		if n[1] != "" && len(n[1]) <= longest && !strings.ContainsFunc(n[1], foreign) {
-			continue
-		}
-		marks := strings.Split(punctuation, "")
-		why = fmt.Sprintf("is %.64q; write 1 to %d letters, digits, '%s' and '%s'", n[1], longest, strings.Join(marks[:len(marks)-1], "', '"), marks[len(marks)-1])
-		if w.Application != nil && slices.Contains(kind.Names, "subject") {
-			why += "; write a subject in application.subject or application.effects.subject"
-		}
-		return n[0], why
-	}
-	return "", ""
+	return append(names, [2]string{channelKey, a.Channel})
 }

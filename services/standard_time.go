@@ -1,6 +1,4 @@
-//det:ring0
-
-package scenarios
+package services
 
 import (
 	"fmt"
@@ -63,10 +61,10 @@ func (p Plan) WithTime(mode string) Plan {
 
 // addTime gives a plan with standard faults its clock, and extends each wait that the scenario has
 // not set.
-func (s Scenario) addTime(p *Plan) {
-	p.Standard.Time = s.file.Text("standard.time")
+func (s scenario) addTime(p *Plan) {
+	p.Standard.Time = s.File.Text("standard.time")
 	unlessSet := func(key string, length int64) int64 {
-		if s.hasKey(key) && !s.isDefault(key) {
+		if s.hasKey(key) && !s.IsDefault(key) {
 			return 0
 		}
 		return length

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"strings"
-
-	"pestle/systems/adapter"
 )
 
 // The outcomes of a try, as a program writes them.
@@ -22,7 +20,10 @@ func parseAnswer(line string) (answer, bool) {
 	return a, a.outcome == accepted || a.outcome == refused || a.outcome == unknown
 }
 
-// err returns the answer as the result of an adapter.Publish.
+// refusal is the error of a try that surely had no effect.
+type refusal struct{ error }
+
+// err returns the answer as the result of a try.
 func (a answer) err() error {
 	words := strings.Fields(strings.ToValidUTF8(a.reason[:min(len(a.reason), quotedBytes)], ""))
 	err := errors.New(cmp.Or(strings.Join(words, " "), a.outcome))
@@ -30,7 +31,7 @@ func (a answer) err() error {
 	case accepted:
 		return nil
 	case refused:
-		return adapter.Refused(err)
+		return refusal{err}
 	}
 	return err
 }

@@ -1,6 +1,4 @@
-//det:ring0
-
-package scenarios
+package services
 
 import (
 	"cmp"
@@ -11,6 +9,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/form"
+	"pestle/workload"
 )
 
 // This file handles "faults: standard" and the key standard.
@@ -111,27 +110,25 @@ func standardKeys() []form.Key {
 	}
 }
 
-func (s Scenario) isStandard() bool { return s.mode == standardFaults }
-
 // checkStandard rejects standard faults without an application, and their options without them.
-func (s Scenario) checkStandard() error {
-	switch a := s.most.Application; {
-	case !s.isStandard() && s.hasKey(standardKey):
-		return s.contradiction(standardKey, "applies only with faults: standard")
-	case !s.isStandard():
+func (s scenario) checkStandard() error {
+	switch a := s.Application; {
+	case !s.AsksForFaults && s.hasKey(standardKey):
+		return s.Reject(standardKey, "applies only with faults: standard")
+	case !s.AsksForFaults:
 	case a == nil || a.Builtin != "":
-		return s.contradiction("faults", "is standard, which tests a service of your own; add the key application, or list the faults")
+		return s.Reject("faults", "is standard, which tests a service of your own; add the key application, or list the faults")
 	}
 	return nil
 }
 
 // addStandard gives a plan the scenario's standard faults, if it has them.
-func (s Scenario) addStandard(p *Plan) {
-	if !s.isStandard() {
+func (s scenario) addStandard(p *Plan) {
+	if !s.AsksForFaults {
 		return
 	}
 	const shortestHold = 6 * second // Kafka's clients commit every 5 s
-	v := s.file
+	v := s.File
 	p.Standard = &Standard{Hold: shortestHold, Outage: v.Number("standard.outage"), Budget: v.Number("standard.budget"), Edition: Edition}
 	if v.Has("standard.hold") {
 		p.Standard.Hold = v.Number("standard.hold")
@@ -142,23 +139,19 @@ func (s Scenario) addStandard(p *Plan) {
 		p.Standard.RecoverWithin = v.Number("standard.recover_within")
 	}
 	s.addTime(p)
-	p.Phases.Quiet = nil
-	for i := range p.Workload.Producers {
-		p.Workload.Producers[i].OnRequest = true
-	}
 	for _, part := range v.List("standard.skip", nil) {
 		p.Standard.Skip = append(p.Standard.Skip, part)
 		p.Omissions = append(slices.Clone(p.Omissions), Omission{
 			Name: "standard-" + part, Reason: reasonForSkipped(part), Switch: "--set 'standard.skip=[]'",
 		})
 	}
-	hasStore := slices.ContainsFunc(p.Workload.Application.Processes, func(s Service) bool { return s.Store && !s.InMemory })
+	hasStore := slices.ContainsFunc(p.Application.Processes, func(s Service) bool { return s.Store && !s.InMemory })
 	if p.Compose != nil && hasStore && p.StoreCrash() == faults.Kill && p.Standard.Has(StandardStores) {
 		p.Omissions = append(slices.Clone(p.Omissions), Omission{
-			Name: string(faults.PowerLoss), Reason: "compose.allow does not permit a power loss, so the stores are only killed. A kill does not test that writes are synced.", Switch: allowPowerLoss,
+			Name: string(faults.PowerLoss), Reason: "compose.allow does not permit a power loss, so the stores are only killed. A kill does not test that writes are synced.", Switch: "add power-loss to compose.allow",
 		})
 	}
-	single := slices.ContainsFunc(p.Workload.Application.Processes, func(s Service) bool { return !s.Store && s.Instances == 1 })
+	single := slices.ContainsFunc(p.Application.Processes, func(s Service) bool { return !s.Store && s.Instances == 1 })
 	if p.Compose != nil && single && p.Standard.Has(StandardJoins) {
 		p.Omissions = append(slices.Clone(p.Omissions), Omission{
 			Name: "standard-" + StandardJoins, Reason: "No instance is added to a Compose project, so a service with one instance never runs beside a second.", Switch: "give the service two instances",
@@ -167,16 +160,13 @@ func (s Scenario) addStandard(p *Plan) {
 	*p = p.WithOnlyTrial(v.Text("standard.only"))
 }
 
-// SendsMalformed reports whether the plan's producers send inputs without an id.
-func (p Plan) SendsMalformed() bool { return p.Standard != nil && p.Standard.Has(StandardInputs) }
-
 // spareInstances lists one further instance of each program that handles inputs, if the plan lets
 // one join. In a Compose project, the name of a service would also lead to its stopped spare.
-func (p Plan) spareInstances() (list []Process) {
+func (p Plan) spareInstances() (list []faults.Process) {
 	if p.Standard == nil || !p.Standard.Has(StandardJoins) || p.Compose != nil {
 		return nil
 	}
-	for _, s := range p.Workload.Application.Services() {
+	for _, s := range p.Application.Services() {
 		if !s.Store {
 			spare := s.Instance(s.Instances + 1)
 			spare.Spare = true
@@ -188,7 +178,7 @@ func (p Plan) spareInstances() (list []Process) {
 
 // StoreCrash returns the kind of fault with which the standard faults crash a store.
 func (p Plan) StoreCrash() faults.Kind {
-	if p.Compose.Allows(AllowPowerLoss) {
+	if p.Compose != nil && p.Compose.AllowsPowerLoss {
 		return faults.PowerLoss
 	}
 	return faults.Kill
@@ -222,26 +212,51 @@ func (p Plan) RecoverWithin() int64 {
 // OutageBy returns the kind of fault that takes the plan's brokers away in place of a kill, stop
 // or pause. That is the kind itself, unless an existing cluster has no commands for it.
 func (p Plan) OutageBy(kind faults.Kind) faults.Kind {
-	for i := range p.Target.Running {
-		switch {
-		case len(missingCommands(p.Target, i+1, kind)) == 0:
-		case kind == faults.Pause:
-			return faults.Jam
-		default:
-			return faults.Refuse
-		}
+	switch {
+	case !slices.Contains(p.Target.LacksCommands, kind):
+		return kind
+	case kind == faults.Pause:
+		return faults.Jam
 	}
-	return kind
+	return faults.Refuse
+}
+
+// CutsPowerOf reports whether the standard faults can cut the power of a process.
+func (p Plan) CutsPowerOf(process faults.Process) bool {
+	crashes := process.Store && !p.Application.Service(process.Service).InMemory
+	return crashes && p.StoreCrash() == faults.PowerLoss && p.Standard != nil && p.Standard.Has(StandardStores)
+}
+
+// Replay says how a stored run is to be repeated.
+type Replay struct {
+	Failed   string // the standard fault that made the run fail, which is then the only one; "" keeps all
+	Only     string // the only standard fault to inject, even if the run had another one alone; or ""
+	RealTime bool   // no time is skipped
+}
+
+// ForReplay returns the plan of a replay.
+func (p Plan) ForReplay(r Replay) Plan {
+	if p.Standard == nil {
+		return p
+	}
+	p = p.WithOnlyTrial(cmp.Or(r.Only, r.Failed))
+	standard := *p.Standard
+	standard.Only = cmp.Or(r.Only, standard.Only)
+	p.Standard = &standard
+	if r.RealTime {
+		p = p.WithTime(TimeReal)
+	}
+	return p
 }
 
 func (p Plan) validateStandard() error {
-	s, a := p.Standard, p.Workload.Application
+	s, a := p.Standard, p.Application
 	switch {
-	case slices.ContainsFunc(p.Workload.Producers, func(each Producer) bool { return each.OnRequest != (s != nil) }):
+	case slices.ContainsFunc(p.Workload.Producers, func(each workload.ProducerPlan) bool { return each.OnRequest != (s != nil) }):
 		return errors.New("workload: a producer must have on_request exactly if the plan has standard faults")
 	case s == nil:
 		return nil
-	case a == nil || a.Builtin != "" || len(p.Faults)+len(p.Phases.Quiet) > 0:
+	case a == nil || a.Builtin != "" || p.HasTimetable:
 		return errors.New("standard: the plan must have an application, and no other faults or quiet windows")
 	case min(s.Hold, s.Outage) < millisecond || max(s.Hold, s.Outage) > longestTrial || s.RecoverWithin < 0 || s.RecoverWithin > maxDrain:
 		return fmt.Errorf("standard: hold and outage must be in %d..%d ns, and recover_within in 0..%d ns", millisecond, longestTrial, maxDrain)
@@ -250,7 +265,7 @@ func (p Plan) validateStandard() error {
 	case s.Edition < 0 || s.Edition > Edition:
 		return fmt.Errorf("standard.edition: must be in 0..%d; a newer release of Pestle may have written the plan", Edition)
 	}
-	return errors.Join(s.validateTime(), knownOnce("standard.skip", s.Skip, standardParts()))
+	return errors.Join(s.validateTime(), form.KnownOnce("standard.skip", s.Skip, standardParts()))
 }
 
 // writeStandard writes the standard faults of a timetable.
@@ -284,7 +299,7 @@ func (p Plan) writeStandard(b *strings.Builder) {
 		{StandardPoison, "one input's call fails at each attempt; those attempts are counted, and so are those at a damaged input"},
 		{StandardRaces, "at each write for an input: a second copy overtakes it, and so does an input with the same key"},
 	} {
-		impossible := part[0] == StandardOutages && p.Target.Absent() || part[0] == StandardJoins && p.Compose != nil
+		impossible := part[0] == StandardOutages && p.Target.Absent || part[0] == StandardJoins && p.Compose != nil
 		if s.Has(part[0]) && !impossible {
 			fmt.Fprintf(b, "  %-11s  %s\n", part[0], part[1])
 		}

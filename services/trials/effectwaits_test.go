@@ -1,4 +1,4 @@
-package run
+package trials
 
 import (
 	"strings"
@@ -6,8 +6,7 @@ import (
 
 	"pestle/history"
 	"pestle/internal/appnote"
-	"pestle/scenarios"
-	"pestle/services/inputs"
+	"pestle/services"
 )
 
 func TestTheWarmUpWaitsForEachEffect(t *testing.T) {
@@ -23,15 +22,13 @@ func TestTheWarmUpWaitsForEachEffect(t *testing.T) {
 		"both":                {[]appnote.Effect{row, {Name: "mail", Input: "producer-1-1"}}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := &Machine{}
-			m.plan.Workload.Application = &scenarios.Application{Effects: []scenarios.Effect{{Name: "row"}, {Name: "mail"}}}
-			m.application.inputs = inputs.New(effectNames(m.plan)...)
-			m.Inputs().Observe(1, &history.Event{Ev: history.Attempt, ID: "producer-1-1"})
-			m.Inputs().Observe(1, &history.Event{Ev: history.Attempt, ID: "producer-1-2"})
+			application := &services.Application{Builtin: "copier", Effects: []services.Effect{{Name: "row"}, {Name: "mail"}}}
+			m := NewTest(services.Plan{Application: application}, nil, stillRun{})
+			m.Observe(&history.Event{Ev: history.Attempt, ID: "producer-1-1"})
+			m.Observe(&history.Event{Ev: history.Attempt, ID: "producer-1-2"})
 			for _, effect := range test.found {
 				line := history.AppNote(effect)
-				m.Inputs().Observe(2, &line)
-				m.countEffect(2, line.ID)
+				m.Observe(&line)
 			}
 			if got := m.awaitsFirstEffect(); got != (test.want != "") {
 				t.Errorf("the warm-up goes on: %t", got)
@@ -42,3 +39,9 @@ func TestTheWarmUpWaitsForEachEffect(t *testing.T) {
 		})
 	}
 }
+
+// stillRun is a run in which no time passes.
+type stillRun struct{ Run }
+
+func (stillRun) Now() int64 { return 1 }
+func (stillRun) Wake()      {}

@@ -1,6 +1,4 @@
-//det:ring0
-
-package scenarios
+package services
 
 import (
 	"fmt"
@@ -52,9 +50,6 @@ const (
 
 	bodilessMethod = "GET"
 	mostBefore     = 8
-
-	// callerTimeout is the default of workload.send.timeout with application.send.
-	callerTimeout = 5 * second
 )
 
 func sendKeys() []form.Key {
@@ -64,7 +59,7 @@ func sendKeys() []form.Key {
 	return []form.Key{
 		{Path: "application.id", Shape: form.Choice, Choices: []string{"text", workload.IDUUID, workload.IDInteger}, Default: "text", About: "The form of {id}. Input 57 of producer 1 is producer-1-57, 70657374-6c65-4001-a000-000000000057 or 1210000576. An integer fits 32 bits and ends with a check digit, and the default input has it without quotes. Histories always use the text form."},
 		{Path: sendKey, Shape: form.Map, About: "How inputs reach the service, in place of Pestle's own producer. Set exactly one of command and http. Pestle then declares only application.effects.topic, starts no consumers, and does not check the broker's messages. An input that is not accepted is sent again with the same id, at least twice a second. The defaults of workload.send become 100 tries and a timeout of 5s."},
-		{Path: sendKey + ".command", Shape: form.Command, Lo: 1, Hi: maxClientWords, About: "A long-running program that reads one input on each line, by default only its id. It answers each with a line that starts with accepted, refused (surely without an effect) or unknown, optionally followed by a reason, and flushes its output. It gets the next input only after that answer. Other output goes to the producer's log. If it exits, the outcome is unknown and it is restarted. It has the application's placeholders and variables."},
+		{Path: sendKey + ".command", Shape: form.Command, Lo: 1, Hi: form.MaxCommandWords, About: "A long-running program that reads one input on each line, by default only its id. It answers each with a line that starts with accepted, refused (surely without an effect) or unknown, optionally followed by a reason, and flushes its output. It gets the next input only after that answer. Other output goes to the producer's log. If it exits, the outcome is unknown and it is restarted. It has the application's placeholders and variables."},
 		{Path: sendKey + ".answer_within", Shape: form.Duration, Lo: second, Hi: 10 * minute, Default: "30s", About: "How long the command may take for one answer, including its own start. After that it is restarted or, if it has never answered, the run ends with an error."},
 		{Path: httpKey, Shape: form.Map, About: "An HTTP request for each input, with application.input as its body. A 2xx status means accepted. So does 409, if another try of the same input may have arrived. Any other 4xx status and a failure to connect mean refused. Other statuses, timeouts and broken connections mean unknown. Redirects are not followed."},
 		{Path: httpKey + ".url", Shape: form.Text, Hi: form.MaxWord, Required: true, About: "The URL, such as http://{listen}/orders for application.command, or http://{api.listen}/orders/{id} for the process api. Requests go to the instances in turn, and skip one that refuses the connection. It can have the placeholders of the application and of its input."},
@@ -93,7 +88,7 @@ func inputOf(v form.Values) workload.Input {
 	return in
 }
 
-// sendOf returns the scenario's way of sending, or nil. systemReader.request completes it.
+// sendOf returns the scenario's way of sending, or nil. reader.request completes it.
 func sendOf(v form.Values) *Send {
 	if v.Where[sendKey] == "" {
 		return nil
@@ -111,7 +106,7 @@ func sendOf(v form.Values) *Send {
 }
 
 // request reads the headers and the statuses of application.send.http.
-func (r *systemReader) request(h *SendHTTP, n *form.Node) {
+func (r *reader) request(h *SendHTTP, n *form.Node) {
 	statuses := func(name string) (list []int) {
 		path := httpKey + "." + name
 		items, isList := n.At(name).Items()
@@ -119,15 +114,15 @@ func (r *systemReader) request(h *SendHTTP, n *form.Node) {
 			items = []*form.Node{n.At(name)}
 		}
 		for _, item := range items {
-			status, _ := strconv.Atoi(r.text(path, item))
+			status, _ := strconv.Atoi(r.Single(path, item))
 			if status < 200 || status > 599 {
-				r.fail(path, "must be a list of statuses from 200 to 599, such as [409]")
+				r.Fail(path, "must be a list of statuses from 200 to 599, such as [409]")
 			}
 			list = append(list, status)
 		}
 		return list
 	}
-	h.Headers = r.texts(httpKey+".headers", n.At("headers"))
+	h.Headers = r.Mapping(httpKey+".headers", n.At("headers"))
 	h.Accepted, h.Refused, h.Unknown = statuses("accepted"), statuses("refused"), statuses("unknown")
 }
 
@@ -202,7 +197,7 @@ func (s *Send) contradiction() (key, why string) {
 		return "send.http.url", fmt.Sprintf("is %.100q; it must start with http:// or https://", s.HTTP.URL)
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.HTTP.Headers)) {
-		if strings.ContainsAny(name, " :") || strings.ContainsFunc(s.HTTP.Headers[name], isControl) {
+		if strings.ContainsAny(name, " :") || strings.ContainsFunc(s.HTTP.Headers[name], form.IsControl) {
 			return "send.http.headers", fmt.Sprintf("has the header %.64q; a name cannot have a space or a colon, and a value must be one line", name)
 		}
 	}
@@ -216,42 +211,33 @@ func (s *Send) contradiction() (key, why string) {
 }
 
 // checkInputs rejects the keys that do not suit the application's ids or its way of sending.
-func (s Scenario) checkInputs() error {
-	a := s.most.Application
-	each := s.file.Span("workload.producers.rate").Hi * ((s.phases.WarmUpWithin + s.phases.Chaos) / second)
-	if a.Input.IDForm == workload.IDInteger && (len(s.most.Producers) > workload.MaxIntegerProducer || each > workload.MaxIntegerCounter/2) { // a run may outlast its plan
-		return s.contradiction("application.id", "is integer, which allows %d producers with %d planned inputs each; send fewer, or use uuid", workload.MaxIntegerProducer, workload.MaxIntegerCounter/2)
+func (s scenario) checkInputs() error {
+	a := s.Application
+	each := s.File.Span("workload.producers.rate").Hi * ((s.Phases.WarmUpWithin + s.Phases.Chaos) / second)
+	if a.Input.IDForm == workload.IDInteger && (len(s.Workload.Producers) > workload.MaxIntegerProducer || each > workload.MaxIntegerCounter/2) { // a run may outlast its plan
+		return s.Reject("application.id", "is integer, which allows %d producers with %d planned inputs each; send fewer, or use uuid", workload.MaxIntegerProducer, workload.MaxIntegerCounter/2)
 	}
 	if !a.OwnInputs() {
 		return nil
 	}
 	for _, path := range []string{"workload.channels", "workload.client", "workload.discovery"} {
-		if s.hasKey(path) && !s.isDefault(path) {
-			return s.contradiction(path, "cannot be used with application.send, because Pestle then has no clients of the broker; remove it")
+		if s.hasKey(path) && !s.IsDefault(path) {
+			return s.Reject(path, "cannot be used with application.send, because Pestle then has no clients of the broker; remove it")
 		}
 	}
-	if s.most.Idempotent {
-		return s.contradiction("workload.delivery", "is idempotent, which describes Pestle's own producer; remove it, or application.send")
+	if s.Workload.Idempotent {
+		return s.Reject("workload.delivery", "is idempotent, which describes Pestle's own producer; remove it, or application.send")
 	}
 	return nil
 }
 
-// longestSend returns the time that the drain must allow for one message. An application's own
-// inputs may still be retried when the drain ends.
-func (w Workload) longestSend() int64 {
-	if w.Application.OwnInputs() {
-		return w.Timeout
-	}
-	return maxSendTime(w.Tries, w.Timeout, w.Backoff)
-}
-
 // destination says where the producers send, for a timetable.
-func (w Workload) destination() string {
-	if !w.Application.OwnInputs() {
-		return w.Topic
+func (p Plan) destination() string {
+	if !p.Application.OwnInputs() {
+		return p.Workload.Topic
 	}
-	if h := w.Application.Send.HTTP; h != nil {
+	if h := p.Application.Send.HTTP; h != nil {
 		return h.Method + " " + h.URL
 	}
-	return strconv.Quote(strings.Join(w.Application.Send.Command, " "))
+	return strconv.Quote(strings.Join(p.Application.Send.Command, " "))
 }

@@ -16,9 +16,9 @@ import (
 
 	"pestle/history/stream"
 	"pestle/internal/curl"
+	"pestle/internal/processgroup"
 	"pestle/internal/testport"
-	"pestle/scenarios"
-	"pestle/systems"
+	"pestle/services"
 	"pestle/workload"
 )
 
@@ -29,15 +29,34 @@ func try(counter uint64, body string, within time.Duration) workload.Effect {
 	}
 }
 
+// client makes each try in the background, as a producer does.
+type client struct {
+	*Sender
+	events chan workload.Event
+}
+
+func (c client) Carry(try workload.Effect) {
+	go func() {
+		e := workload.Event{Kind: workload.EvAck, ID: try.Sends[0].ID}
+		if _, refused, err := c.Send(context.Background(), try); err != nil {
+			e.Kind, e.Text = workload.EvUnknown, err.Error()
+			if refused {
+				e.Kind = workload.EvFail
+			}
+		}
+		c.events <- e
+	}()
+}
+
 // open returns a client, and a function that checks its next outcome.
-func open(t *testing.T, send scenarios.Send, config Config) (*Client, func(uint64, workload.EventKind)) {
+func open(t *testing.T, send services.Send, config Config) (client, func(uint64, workload.EventKind)) {
 	events := make(chan workload.Event, 16)
-	c, err := Open(&scenarios.Application{Send: &send}, strings.TrimPrefix(config.Environment(), Variable+"="), func(e workload.Event) { events <- e })
+	c, err := Open(&services.Application{Send: &send}, strings.TrimPrefix(config.Environment(), Variable+"="))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	return c, func(counter uint64, kind workload.EventKind) {
+	return client{c, events}, func(counter uint64, kind workload.EventKind) {
 		t.Helper()
 		if e := <-events; e.ID.Counter != counter || e.Kind != kind {
 			t.Fatalf("input %d has the outcome %d (%s), want input %d with %d", e.ID.Counter, e.Kind, e.Text, counter, kind)
@@ -47,13 +66,13 @@ func open(t *testing.T, send scenarios.Send, config Config) (*Client, func(uint6
 
 func script(t *testing.T, text string) Config {
 	dir := t.TempDir()
-	return Config{Command: systems.Command{Args: []string{"sh", "-c", text}, Dir: dir}, Answered: filepath.Join(dir, "answered")}
+	return Config{Command: processgroup.Invocation{Args: []string{"sh", "-c", text}, Dir: dir}, Answered: filepath.Join(dir, "answered")}
 }
 
 const obeys = `while read -r line; do eval "$line"; done`
 
 func TestProgramOutcomes(t *testing.T) {
-	c, expect := open(t, scenarios.Send{AnswerWithin: int64(time.Minute)}, script(t, obeys))
+	c, expect := open(t, services.Send{AnswerWithin: int64(time.Minute)}, script(t, obeys))
 	for _, step := range []struct {
 		line string
 		want workload.EventKind
@@ -98,7 +117,7 @@ func TestUnusableProgram(t *testing.T) {
 		{"exit 7", "exit status 7", time.Minute},
 		{"while read x; do echo accepted; echo accepted; done", "when it had no input", time.Minute},
 	} {
-		client, _ := open(t, scenarios.Send{AnswerWithin: int64(c.within)}, script(t, c.script))
+		client, _ := open(t, services.Send{AnswerWithin: int64(c.within)}, script(t, c.script))
 		client.Carry(try(1, "x", time.Minute))
 		if <-client.Failed(); !strings.Contains(client.Err().Error(), c.want) {
 			t.Errorf("%s: %v", c.script, client.Err())
@@ -116,7 +135,7 @@ func TestHTTPOutcomes(t *testing.T) {
 		w.WriteHeader(status)
 	}))
 	defer server.Close()
-	send := scenarios.Send{HTTP: &scenarios.SendHTTP{Method: "PUT", Accepted: []int{303}, Refused: []int{503}, Unknown: []int{202}}}
+	send := services.Send{HTTP: &services.SendHTTP{Method: "PUT", Accepted: []int{303}, Refused: []int{503}, Unknown: []int{202}}}
 	down := Request{URL: "http://" + testport.Address(t)}
 	c, expect := open(t, send, Config{Requests: []Request{down, {server.URL + "/{id}", map[string]string{"Key": "{id}"}}}})
 	const ack, fail, unsure = workload.EvAck, workload.EvFail, workload.EvUnknown
@@ -168,7 +187,7 @@ func TestAnExpiredLoginIsRenewedAndTheReturnedIDIsReported(t *testing.T) {
 	}))
 	defer server.Close()
 	before, _ := curl.ParseAll([]string{"curl " + server.URL + "/login"})
-	h := scenarios.SendHTTP{Method: "POST", Before: []string{"login"}, Returns: "job.id"}
+	h := services.SendHTTP{Method: "POST", Before: []string{"login"}, Returns: "job.id"}
 	c := newCaller(h, workload.Input{}, []Request{{server.URL, map[string]string{"Token": "{answer.token}"}}}, before)
 	for _, step := range []struct{ body, want string }{
 		{`{"job": {"id": 7}}`, "[] HTTP 401 Unauthorized"},
@@ -191,7 +210,7 @@ func TestATryThatIsLateAfterItsPreparationSendsNothing(t *testing.T) {
 	}))
 	defer server.Close()
 	before := []curl.Request{{Method: http.MethodPost, URL: server.URL + "/login"}}
-	c := newCaller(scenarios.SendHTTP{Method: http.MethodPost, Before: []string{"login"}}, workload.Input{Keys: 1}, []Request{{URL: server.URL + "/orders"}}, before)
+	c := newCaller(services.SendHTTP{Method: http.MethodPost, Before: []string{"login"}}, workload.Input{Keys: 1}, []Request{{URL: server.URL + "/orders"}}, before)
 	for _, within := range []time.Duration{-time.Second, time.Hour} {
 		if _, err := c.send(t.Context(), try(1, "order", within)); (err == nil) != (within > 0) {
 			t.Errorf("a try with %v left: %v", within, err)

@@ -1,6 +1,4 @@
-//det:ring0
-
-package scenarios
+package services
 
 import (
 	"fmt"
@@ -32,7 +30,7 @@ func promiseKeys() []form.Key {
 				"Every class also promises application.invariant, unless its list has " + appnote.MayBreakInvariant + ". What is not promised does not fail the run.",
 		},
 		{Path: deadLettersKey, Shape: form.Map, About: "Where the service puts the inputs that it gives up. Set exactly one of command and topic."},
-		{Path: deadLettersKey + ".command", Shape: form.Command, Lo: 1, Hi: maxClientWords, About: "A command that prints the ids of those inputs. It runs at the end, if an effect is missing."},
+		{Path: deadLettersKey + ".command", Shape: form.Command, Lo: 1, Hi: form.MaxCommandWords, About: "A command that prints the ids of those inputs. It runs at the end, if an effect is missing."},
 		{Path: deadLettersKey + ".topic", Shape: form.Name, About: "A topic to which the service publishes those inputs. Pestle creates and reads it."},
 	}
 }
@@ -55,10 +53,10 @@ func deadLettersOf(v form.Values) *DeadLetters {
 }
 
 // promises reads the key application.promises. It returns nil if no class is listed.
-func (r *systemReader) promises(n *form.Node) map[string][]string {
+func (r *reader) promises(n *form.Node) map[string][]string {
 	entries, ok := n.Entries()
 	if n != nil && !ok {
-		r.fail(promisesKey, "must be a mapping of classes of faults to lists of promises, such as {crash: [recovery]}")
+		r.Fail(promisesKey, "must be a mapping of classes of faults to lists of promises, such as {crash: [recovery]}")
 	}
 	if len(entries) == 0 {
 		return nil
@@ -68,14 +66,14 @@ func (r *systemReader) promises(n *form.Node) map[string][]string {
 		at := form.Join(promisesKey, e.Name)
 		r.Where[at] = e.Where
 		if _, repeated := stated[e.Name]; repeated {
-			r.fail(at, "appears twice; remove one of them")
+			r.Fail(at, "appears twice; remove one of them")
 		}
 		if _, isList := e.Value.Items(); !isList {
-			r.fail(at, "must be a list of promises, such as [no-loss, recovery], or [] for none")
+			r.Fail(at, "must be a list of promises, such as [no-loss, recovery], or [] for none")
 		}
-		stated[e.Name] = r.words(at, e.Value)
+		stated[e.Name] = r.Words(at, e.Value)
 		if why := invalidPromises(e.Name, stated[e.Name]); why != "" {
-			r.fail(at, "%s", why)
+			r.Fail(at, "%s", why)
 		}
 	}
 	return stated
@@ -118,12 +116,12 @@ func (a *Application) promisesContradiction(topic string) (key, why string) {
 }
 
 // checkDeadLetters rejects a dead-letter queue that Pestle cannot read.
-func (s Scenario) checkDeadLetters() error {
-	switch d := s.most.Application.DeadLetters; {
+func (s scenario) checkDeadLetters() error {
+	switch d := s.Application.DeadLetters; {
 	case d == nil && s.hasKey(deadLettersKey):
-		return s.contradiction(deadLettersKey, "must have exactly one of the keys command and topic")
-	case d != nil && d.Topic != "" && (s.Target.Existing() || s.Target.Absent()):
-		return s.contradiction(deadLettersKey+".topic", "needs a broker that Pestle starts; list the dead letters with %s.command", deadLettersKey)
+		return s.Reject(deadLettersKey, "must have exactly one of the keys command and topic")
+	case d != nil && d.Topic != "" && (s.Target.Existing || s.Target.Absent):
+		return s.Reject(deadLettersKey+".topic", "needs a broker that Pestle starts; list the dead letters with %s.command", deadLettersKey)
 	}
 	return nil
 }
@@ -144,14 +142,13 @@ func (a *Application) DeadLetterTopic() string {
 	return a.DeadLetters.Topic
 }
 
-// Promises reports whether the plan's application makes a promise for a class of faults. It is for
-// Pestle's own packages.
+// Promises reports whether the plan's application makes a promise for a class of faults.
 func (p Plan) Promises(class appnote.Class, promise appnote.Promise) bool {
-	return p.Workload.Application.promises(class, promise)
+	return p.Application.promises(class, promise)
 }
 
 // PromisesFor returns all that the plan's application promises for a class of faults, always in one
-// order. It is for Pestle's own packages.
+// order.
 func (p Plan) PromisesFor(class appnote.Class) []string {
 	return texts(slices.DeleteFunc(appnote.Promises(), func(each appnote.Promise) bool { return !p.Promises(class, each) }))
 }
@@ -175,7 +172,7 @@ func (a *Application) promisesByDefault(class appnote.Class, promise appnote.Pro
 
 // RepeatsCount reports whether a second delivery can fail the run: the plan's application has an
 // invariant, or promises for some class of faults not to repeat an effect.
-func (p Plan) RepeatsCount() bool { return p.Workload.Application.repeatsCount() || p.HasInvariant() }
+func (p Plan) RepeatsCount() bool { return p.Application.repeatsCount() || p.HasInvariant() }
 
 func (a *Application) repeatsCount() bool {
 	promised := func(class appnote.Class) bool { return a.promises(class, appnote.NoRepeat) }
