@@ -18,7 +18,8 @@ import psycopg  # type: ignore
 import redis  # type: ignore
 
 DUAL_WRITE = os.environ.get("BUG") == "dual-write"
-DATABASE = os.environ["DATABASE_URL"]
+# With libpq's defaults, a query on a dead connection waits for two hours.
+DATABASE = psycopg.conninfo.make_conninfo(os.environ["DATABASE_URL"], keepalives_idle=30, tcp_user_timeout=30_000)
 events = redis.Redis.from_url(os.environ["REDIS_URL"], socket_timeout=5)
 
 
