@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"pestle/campaign/rate"
 	"pestle/campaign/stored"
+	"pestle/internal/rate"
 	"pestle/reports"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/campaign/rate"
 	"pestle/checker"
+	"pestle/internal/rate"
 	"pestle/internal/worlds"
 	"pestle/reports"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"pestle/campaign/rate"
 	"pestle/internal/format"
+	"pestle/internal/rate"
 )
 
 // Summary prints each scenario's series of runs and its distinct failures as human-readable

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"pestle/campaign/rate"
 	"pestle/campaign/result"
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/internal/format"
+	"pestle/internal/rate"
 	"pestle/reports"
 	"pestle/reports/subject"
 	"pestle/systems/known"

@@ -15,10 +15,10 @@ import (
 	"github.com/owenrumney/go-sarif/v3/pkg/report/v210/sarif"
 	"github.com/xeipuuv/gojsonschema"
 
-	"pestle/campaign/rate"
 	"pestle/campaign/result"
 	"pestle/checker"
 	"pestle/internal/form/formtest"
+	"pestle/internal/rate"
 	"pestle/internal/testsize"
 	"pestle/reports"
 )

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/campaign/rate"
 	"pestle/campaign/result"
 	"pestle/internal/format"
+	"pestle/internal/rate"
 	"pestle/reports"
 )
 

@@ -54,8 +54,8 @@ package result
 import (
 	"slices"
 
-	"pestle/campaign/rate"
 	"pestle/checker"
+	"pestle/internal/rate"
 	"pestle/reports"
 	"pestle/reports/subject"
 )

@@ -3,7 +3,7 @@ package result
 import (
 	"testing"
 
-	"pestle/campaign/rate"
+	"pestle/internal/rate"
 )
 
 func TestReasonNamesEachPropertyOnce(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"pestle/campaign/rate"
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/internal/format"
+	"pestle/internal/rate"
 	"pestle/reports"
 	"pestle/reports/subject"
 	"pestle/scenarios"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"pestle/campaign/rate"
 	"pestle/faults"
 	"pestle/internal/format"
+	"pestle/internal/rate"
 	"pestle/scenarios"
 )
 

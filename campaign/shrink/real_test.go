@@ -13,10 +13,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"pestle/campaign/rate"
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/rate"
 	"pestle/reports"
 	"pestle/scenarios"
 )

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"pestle/campaign/rate"
 	"pestle/internal/document"
 	"pestle/internal/format"
+	"pestle/internal/rate"
 	"pestle/internal/worlds"
 	"pestle/reports"
 )

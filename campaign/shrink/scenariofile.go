@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 
 	"pestle/campaign"
-	"pestle/campaign/rate"
 	"pestle/campaign/shrink/internal/testfile"
 	"pestle/internal/format"
+	"pestle/internal/rate"
 	"pestle/scenarios"
 )
 

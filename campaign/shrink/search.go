@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"pestle/campaign/rate"
 	"pestle/campaign/shrink/internal/testfile"
+	"pestle/internal/rate"
 	"pestle/internal/worlds"
 	"pestle/scenarios"
 	"pestle/workload"

@@ -16,9 +16,9 @@ import (
 	"pestle/broker/server"
 	"pestle/broker/server/datadir"
 	"pestle/broker/step"
+	"pestle/cmd/internal/controlport"
 	"pestle/faults/clock"
 	"pestle/faults/control"
-	"pestle/faults/control/port"
 	"pestle/faults/disk"
 )
 
@@ -61,7 +61,7 @@ func (f *chaosMachine) Open(path string, log *slog.Logger) (datadir.FS, server.C
 	if _, err := datadir.Check(dir); err != nil { // before the lock file is created
 		return nil, nil, err
 	}
-	l, err := port.Listen(f.address)
+	l, err := controlport.Listen(f.address)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -75,7 +75,7 @@ func (f *chaosMachine) Open(path string, log *slog.Logger) (datadir.FS, server.C
 		return nil, nil, errors.Join(err, lock.Close(), l.Close())
 	}
 	c := clock.New(logFaultEffect)
-	go func() { log.Error("the fault injection port stopped", "error", http.Serve(l, port.New(d, c))) }()
+	go func() { log.Error("the fault injection port stopped", "error", http.Serve(l, controlport.New(d, c))) }()
 	log.Warn("fault injection is enabled", "chaos", l.Addr().String(), "disk", f.disk)
 	return chaosDir{d, lock}, chaosClock{c}, nil
 }

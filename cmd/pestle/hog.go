@@ -3,12 +3,8 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"pestle/compose/hog"
+	"pestle/compose"
 )
-
-// hogMaxBytes caps the memory that `pestle hog` allocates, so that it does no harm if it is
-// started by mistake without a memory limit.
-const hogMaxBytes = 1 << 30
 
 func hogCommand() *cobra.Command {
 	return &cobra.Command{
@@ -17,7 +13,7 @@ func hogCommand() *cobra.Command {
 		Hidden: true,
 		Args:   cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			if err := hog.Starve(1, hogMaxBytes); err != nil {
+			if err := compose.ExhaustMemory(); err != nil {
 				return harness(err)
 			}
 			return nil

@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/docs/examples"
-	ownclient "pestle/docs/examples/own-client"
 )
 
 // example is a set of files that init copies into the current directory.
@@ -31,8 +30,8 @@ type example struct {
 
 func clientExamples() map[string]example {
 	all := map[string]example{}
-	for language, e := range ownclient.ByLanguage {
-		all[language] = example{files: ownclient.Files, dir: language, system: e.System, role: "client", sources: []string{e.Program}, scenario: ownclient.Scenario}
+	for language, e := range examples.Clients {
+		all[language] = example{files: examples.Files, dir: "own-client/" + language, system: e.System, role: "client", sources: []string{e.Program}, scenario: "own-client.yaml"}
 	}
 	return all
 }

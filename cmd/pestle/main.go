@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/broker/command"
-	"pestle/internal/brokerhelp"
 	"pestle/internal/cli"
 )
 
@@ -50,7 +49,7 @@ faults, and checks every message. It includes a replicated broker of its own.`,
 		workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), chaosBrokerCommand(), hogCommand(), vmGuestCommand(), inContainerCommand(), payDebtsCommand(),
 		doctorCommand(), downCommand(), benchCommand(), exploreCommand(), exploreWorkerCommand(), selftestCommand(), systemsCommand(), linuxOnly(trackRecordCommand()), versionCommand())
 	root.AddCommand(command.Commands(brokerMachine())...)
-	brokerhelp.AddNeeds(root)
+	command.AddNeeds(root)
 	addVersionFlag(root)
 	cli.AddHelpCommand(root)
 	cli.AddCompletionCommand(root)

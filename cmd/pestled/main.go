@@ -17,7 +17,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/broker/command"
-	"pestle/internal/brokerhelp"
 	"pestle/internal/buildinfo"
 	"pestle/internal/cli"
 )
@@ -51,7 +50,7 @@ listed by: pestled broker --help`,
 	}
 	cobra.EnableCommandSorting = false
 	root.AddCommand(command.Commands(command.RealMachine{})...)
-	brokerhelp.AddNeeds(root)
+	command.AddNeeds(root)
 	renameInHelp(root)
 	root.AddCommand(versionCommand())
 	cli.AddHelpCommand(root)

@@ -1,6 +1,6 @@
 // Package control defines the HTTP protocol with which the harness injects disk faults,
 // clock faults and power loss into Pestle's broker. It contains the message types and the
-// client; package port is the server. The broker of BrokerCommand listens at --chaos-address.
+// client; cmd/internal/controlport is the server. The broker of BrokerCommand listens at --chaos-address.
 // `pestle broker` and pestled have no such port.
 //
 //	method and path     request       response

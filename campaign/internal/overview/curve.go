@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"pestle/campaign/rate"
 	"pestle/campaign/result"
 	"pestle/internal/format"
+	"pestle/internal/rate"
 )
 
 // Size of the chart in SVG coordinates.

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/campaign/rate"
 	"pestle/campaign/result"
 	"pestle/campaign/stored"
 	"pestle/internal/format"
+	"pestle/internal/rate"
 	"pestle/reports"
 	"pestle/reports/page"
 )

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"pestle/campaign/rate"
 	"pestle/campaign/result"
 	"pestle/checker"
+	"pestle/internal/rate"
 	"pestle/reports"
 )
 

@@ -16,7 +16,7 @@ var breaks = []struct{ key, step string }{
 	{"field plan.json .target.address", "For `target.address` and `target.http`, write `target.running"},
 	{"field plan.json .target.http", "For `target.address` and `target.http`, write `target.running"},
 	{"flag pestle pack --control *", "`pestle pack --baseline` for `--control`"},
-	{"flag pestle cluster can-stop --member-http *", "`pestle cluster can-stop --member-http`"},
+	{"flag pestle cluster can-stop --member-http *", "The flag `--member-http` of `pestle cluster can-stop`"},
 	{"field verdict.json .properties.exposure", "no longer have `exposure`"},
 	{"json verdict.json .properties[].exposure*", "no longer have `exposure`"},
 	{"json pestle run .properties[].exposure*", "no longer have `exposure`"},

@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"pestle/campaign"
-	"pestle/campaign/rate"
 	"pestle/campaign/result"
 	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/internal/format"
+	"pestle/internal/rate"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/evidence"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"pestle/compose/hog"
+	"pestle/compose/internal/hog"
 	"pestle/faults/agent"
 	"pestle/history/stream"
 )

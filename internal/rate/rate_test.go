@@ -5,7 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"pestle/campaign/rate"
+	"pestle/internal/rate"
 )
 
 // The expected values were computed from the formula by a separate program.

@@ -1,4 +1,4 @@
-// Package port is the HTTP server for the protocol in pestle/faults/control. It routes each
+// Package controlport is the HTTP server for the protocol in pestle/faults/control. It routes each
 // request to the process's disk or clock. pestled does not include it.
 //
 // # The loopback rule
@@ -6,9 +6,9 @@
 // Anyone who can reach the port can destroy the broker's data, so it listens only on
 // loopback addresses.
 //
-//	l, err := port.Listen("127.0.0.1:4199")
-//	go http.Serve(l, port.New(dir, clock))
-package port
+//	l, err := controlport.Listen("127.0.0.1:4199")
+//	go http.Serve(l, controlport.New(dir, clock))
+package controlport
 
 import (
 	"encoding/json"

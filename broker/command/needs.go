@@ -1,5 +1,4 @@
-// Package brokerhelp completes the help of the broker's commands, for pestle and pestled.
-package brokerhelp
+package command
 
 import (
 	"cmp"
@@ -15,9 +14,9 @@ const (
 	backupFile    = "a file from pestle broker backup"
 )
 
-// needs maps a command to the things that its examples need. The entry of a top-level command also
+// exampleNeeds maps a command to the things that its examples need. The entry of a top-level command also
 // covers those of its subcommands that have none.
-var needs = map[string]string{
+var exampleNeeds = map[string]string{
 	"broker":               "an existing data directory, and free ports",
 	"broker backup":        "a running broker, or the directory of a stopped one",
 	"broker verify-backup": backupFile,
@@ -43,7 +42,7 @@ func AddNeeds(root *cobra.Command) {
 	cli.Walk(root, func(cmd *cobra.Command) {
 		path := strings.TrimPrefix(cmd.CommandPath(), root.Name()+" ")
 		topLevel, _, _ := strings.Cut(path, " ")
-		need := cmp.Or(needs[path], needs[topLevel])
+		need := cmp.Or(exampleNeeds[path], exampleNeeds[topLevel])
 		if need != "" && cmd.Example != "" {
 			cmd.Example = "  # Needs " + need + ":\n" + cmd.Example
 		}
