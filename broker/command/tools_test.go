@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -20,6 +21,7 @@ import (
 	gonsq "github.com/nsqio/go-nsq"
 
 	"pestle/broker/internal/nsqtool"
+	"pestle/broker/nsq"
 	"pestle/broker/server"
 	"pestle/broker/server/datadir"
 	"pestle/broker/step"
@@ -104,16 +106,35 @@ func TestToolsPassEachMessageOnce(t *testing.T) {
 	b.run("tail -nsqd-tcp-address TCP -topic t -channel c -n 1 -json", "", 0, `"body_base64":"/w=="`)
 }
 
-func TestTailLeavesTheBacklogThatItDidNotPrint(t *testing.T) {
+func TestTailWithoutAChannelRemovesNothing(t *testing.T) {
 	b := startToolBroker(t)
-	b.run("pub -nsqd-tcp-address TCP -topic t", "1\n2\n", 0, "")
+	b.run("pub -nsqd-tcp-address TCP -topic t", "1\n2\n3\n", 0, "")
 	b.run("tail -nsqd-tcp-address TCP -topic t -n 1 -print-topic", "", 0, "t | 1\n")
-	for deleted := false; !deleted; {
-		_, out := executeLine(t, "channel", "list", "t", "--http", b.http)
-		deleted = !strings.Contains(out, "#ephemeral")
+	b.run("tail -lookupd-http-address HTTP -topic t -n 3", "", 0, "1\n2\n3\n")
+	b.wantTail("c", "1", "2", "3")
+}
+
+func TestTailDoesNotSubscribeAtAServerThatCannotWatch(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
 	}
-	b.run("pub -nsqd-tcp-address TCP -topic t", "3\n4\n", 0, "")
-	b.run("tail -nsqd-tcp-address TCP -topic t -channel c -n 2", "", 0, "2\n") // on a slow machine, 1 comes again
+	defer listener.Close()
+	received := make(chan []byte, 1)
+	go func() {
+		conn, err := listener.Accept()
+		if err != nil {
+			return
+		}
+		defer conn.Close()
+		_, _ = conn.Write(nsq.AppendFrame(nil, nsq.FrameResponse, []byte(`{"max_rdy_count": 2500, "msg_timeout": 60000}`)))
+		data, _ := io.ReadAll(conn)
+		received <- data
+	}()
+	toolBroker{t: t, tcp: listener.Addr().String()}.run("tail -nsqd-tcp-address TCP -topic t", "", 1, "--channel=tail#ephemeral")
+	if data := <-received; bytes.Contains(data, []byte("SUB")) {
+		t.Errorf("the server received %q", data)
+	}
 }
 
 func TestToFileFinishesNothingThatItCouldNotWrite(t *testing.T) {

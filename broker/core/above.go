@@ -98,6 +98,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 	case state.KindPublish:
 		proposal.Settle(o.Waiting, done)
 		c.delivery.Published(now, done, o, fx)
+		c.clients.ShowPublished(p, fx)
 		if p != nil && p.Retention.DropOldest {
 			c.delivery.EnforceLimits(now, o.Group, p)
 		}

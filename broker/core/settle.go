@@ -20,6 +20,7 @@ var parts = [...]part{
 	{"Raft's output", func(c *Core, now step.Time, fx *step.Effects) { c.consensus.Run(now, fx) }},
 	{"resumed connections", func(c *Core, now step.Time, fx *step.Effects) { c.clients.ServeResumed(now, fx) }},
 	{"pipelined publishes", func(c *Core, now step.Time, fx *step.Effects) { c.clients.AdvancePipelines(now, fx) }},
+	{"watches", func(c *Core, _ step.Time, fx *step.Effects) { c.clients.ServeWatches(fx) }},
 	{"delivery", (*Core).deliver},
 	{"skipped messages", func(c *Core, now step.Time, _ *step.Effects) { c.clients.FinishSkipped(now) }},
 	{"proposals", (*Core).handIn},

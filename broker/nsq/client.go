@@ -24,6 +24,7 @@ type ClientConfig struct {
 
 	Capabilities     Capabilities // the additions to NSQ's protocol to ask for
 	MaxInFlightBytes int64        // credit in bytes; 0 for no limit
+	Watch            bool         // ask for copies in place of a subscription; check Negotiated.Watch before SUB
 
 	// The layers to ask for. If NoticeIdentified confirms one, the caller adds it before it calls
 	// Next again; see TakeInput. Until then, the caller must queue no command.
@@ -155,6 +156,7 @@ type identify struct {
 	ExtendSupport    bool         `json:"extend_support,omitempty"`
 	Capabilities     Capabilities `json:"capabilities,omitempty"`
 	MaxInFlightBytes int64        `json:"max_in_flight_bytes,omitempty"`
+	Watch            bool         `json:"watch,omitempty"`
 }
 
 // NewClient returns a Client for a new connection, with Magic and IDENTIFY already queued
@@ -173,6 +175,7 @@ func NewClient(cfg ClientConfig) *Client {
 		SampleRate:         cfg.SampleRate,
 		Capabilities:       cfg.Capabilities,
 		MaxInFlightBytes:   cfg.MaxInFlightBytes,
+		Watch:              cfg.Watch,
 		TLS:                cfg.TLS,
 		Snappy:             cfg.Snappy,
 		Deflate:            cfg.Deflate,

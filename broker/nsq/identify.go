@@ -26,7 +26,9 @@ type Identity struct {
 
 	Capabilities     Capabilities
 	MaxInFlightBytes int64 // another message may be sent only while fewer bytes are in flight; 0 for no limit
+	Watch            bool  // SUB gets copies of the topic's messages, and joins no channel
 
+	clusterTag   uint32
 	negotiate    bool // respond to IDENTIFY with Negotiated as JSON instead of OK
 	upgrade      Upgrade
 	deflateLevel int64
@@ -55,6 +57,8 @@ type Negotiated struct {
 	Capabilities     Capabilities `json:"capabilities,omitempty"`
 	MaxMessageSize   int64        `json:"max_msg_size,omitempty"` // in bytes; present only with Capabilities
 	MaxInFlightBytes int64        `json:"max_in_flight_bytes,omitempty"`
+	Watch            bool         `json:"watch,omitempty"`
+	ClusterTag       uint32       `json:"cluster_tag,omitempty"` // equal on the nodes of one cluster; present only with Watch
 }
 
 // identifyRequest holds the IDENTIFY fields that this server reads. Other fields are
@@ -79,6 +83,7 @@ type identifyRequest struct {
 
 	Capabilities     Capabilities `json:"capabilities"`
 	MaxInFlightBytes int64        `json:"max_in_flight_bytes"`
+	Watch            bool         `json:"watch"`
 }
 
 // anonymous returns a client's identity before IDENTIFY: default settings, and the host
@@ -115,6 +120,9 @@ func (s *Session) parseIdentify(rest []byte) (Command, int, *refusal) {
 	identity, refused := asked.negotiate(s.limits, *s.identity)
 	if refused == nil {
 		refused = s.agreeOnCapabilities(identity, asked)
+	}
+	if refused == nil {
+		refused = s.agreeOnWatch(identity, asked)
 	}
 	if refused == nil {
 		refused = s.agreeOnUpgrade(identity, asked, n < len(rest))
@@ -201,6 +209,8 @@ func (id *Identity) response(limits Limits, authRequired bool) string {
 		Extended:            id.Extended,
 		Capabilities:        id.Capabilities,
 		MaxInFlightBytes:    id.MaxInFlightBytes,
+		Watch:               id.Watch,
+		ClusterTag:          id.clusterTag,
 	}
 	if id.Capabilities != 0 {
 		agreed.MaxMessageSize = limits.MaxMessageSize

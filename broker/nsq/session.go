@@ -50,7 +50,8 @@ type Session struct {
 	auth authState
 
 	offered    Capabilities
-	identified Slot // position of the latest IDENTIFY in the response order
+	clusterTag uint32 // see OfferWatch
+	identified Slot   // position of the latest IDENTIFY in the response order
 	credit     creditMode
 	withdrawn  bool // the latest RDY or PULL had the count 0
 

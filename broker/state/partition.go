@@ -315,10 +315,7 @@ func (g *Group) openChannel(e ChannelOpen) Applied {
 	if p == nil || p.Channel(e.Channel) != nil || g.hasEnded(channelKey{e.Partition, e.Channel}) {
 		return Applied{Partition: p}
 	}
-	ch := &Channel{ID: e.Channel, Name: e.Name, Start: p.End()}
-	if len(p.Channels) == 0 {
-		ch.Start = p.KeepFrom
-	}
+	ch := &Channel{ID: e.Channel, Name: e.Name, Start: p.NewChannelStart()}
 	ch.tune(g.tuning())
 	ch.Finished = p.gaps.stream(Span{ch.Start, MaxOffset}, p.work).collect(ch.Finished.block)
 	p.addChannel(ch)
@@ -548,4 +545,20 @@ func decodeChannel(d *codec.Decoder, t Tuning) *Channel {
 		ch.Due.Set(x.Offset, x.At)
 	}
 	return ch
+}
+
+// NewChannelStart returns the offset at which a channel that is opened now begins. A partition's
+// first channel takes over its backlog.
+func (p *Partition) NewChannelStart() uint64 {
+	if len(p.Channels) == 0 {
+		return p.KeepFrom
+	}
+	return p.End()
+}
+
+// PublicRun returns the first range of offsets, from a given one on, that has no message for only
+// one channel and none that a pause holds back. If there is no such range, Lo is not below Hi.
+func (p *Partition) PublicRun(from uint64) Span {
+	lo := p.private.Next(from)
+	return Span{lo, min(p.End(), p.private.nextIn(lo, p.End()))}
 }

@@ -6,11 +6,9 @@ import (
 	"pestle/broker/internal/tally"
 )
 
-// TailPrefix starts the name of the ephemeral channel that pestle tail creates.
-//
-// The first channel of a topic takes over its backlog, and deleting the last one discards
-// what it has not finished. Looking at one message would therefore lose all others. From
-// feature level 2, such a channel instead leaves its unfinished messages to the next one.
+// TailPrefix starts the name of an ephemeral channel that, from feature level 2, leaves its
+// unfinished messages to the next channel if it is the topic's last. Stored logs have such
+// channels, which pestle tail created up to release 0.9.0.
 const TailPrefix = "pestle-tail-"
 
 // returnsBacklog reports whether closing a channel returns its messages to the partition.

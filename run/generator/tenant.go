@@ -238,7 +238,7 @@ func (t *tenant) isEphemeral() bool { return t.usage == ephemeralChannel || t.us
 
 func (t *tenant) anyChannel() string {
 	if t.isEphemeral() || t.usage == unrestricted && t.draws.Permille(300) {
-		// The channel of pestle tail returns its backlog to the topic.
+		// A channel with this prefix returns its backlog to the topic.
 		return []string{"ch", "pestle-tail-1"}[t.topics%2] + nsq.EphemeralSuffix
 	}
 	return "ch"

@@ -58,6 +58,7 @@ func (c *connections) Opened(now step.Time, ev step.Event) {
 	}
 	cn.Client = cn
 	cn.session.Offer(nsq.AllCapabilities)
+	cn.session.OfferWatch(c.clusterTag())
 	c.Conns[ev.Conn] = cn
 	c.startHeartbeat(now, cn)
 }
@@ -119,6 +120,9 @@ func (c *connections) serve(now step.Time, cn *Conn, fx *step.Effects) {
 }
 
 func (c *connections) command(now step.Time, cn *Conn, command nsq.Command, fx *step.Effects) {
+	if cn.session.Identity().Watch && c.handleWatcher(cn, command) {
+		return
+	}
 	switch command.Kind {
 	case nsq.CmdIdentify:
 		c.warnIfTLSDeclined(now, cn, fx)

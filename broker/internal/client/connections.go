@@ -21,6 +21,7 @@ type connections struct {
 	touched  []*Conn               // connections that may have output to flush
 	resumed  []*Conn               // connections whose input may be unblocked, after a SUB completed or output was sent
 	samplers []*Conn               // connections that have skipped messages for FinishSkipped
+	watches  []*watch              // of the connections that watch a topic
 
 	bodies map[bodyKey]*sharedBody // the large messages that the connections have not sent yet
 

@@ -11,7 +11,7 @@ import (
 // These fields are not totals. Times: Conn.heard, Conn.progress, Conn.beat, Conn.connected,
 // connections.declinedTLSLogged. Statistics that only grow: Conn.flushed, Conn.published, connections.declinedTLS.
 // Used only during a stop: connections.holders. Emptied in every step: connections.samplers,
-// Conn.skipped.
+// Conn.skipped. Positions: watch.cursors, watch.first.
 
 // Miscounted checks the running totals and timers of the connections and operations against
 // a recount. It describes the first mismatch, or returns "" if there is none. Call it between
@@ -58,6 +58,8 @@ func (c *Clients) Miscounted() string {
 // return "" soon after the cluster has no clients and no topics.
 func (c *Clients) Leftover() string {
 	switch {
+	case len(c.watches) > 0:
+		return "a watch of topic " + c.watches[0].topic
 	case len(c.Conns)+len(c.touched)+len(c.resumed) > 0:
 		return fmt.Sprintf("%d connections are registered, and %d are waiting to be served", len(c.Conns), len(c.touched)+len(c.resumed))
 	case len(c.attended) > 0:

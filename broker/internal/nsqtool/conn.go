@@ -40,6 +40,9 @@ func IsRefusal(err error) bool {
 type Client struct {
 	Config *gonsq.Config // only the options for one connection apply
 	Log    *slog.Logger
+	// Watch makes a Consumer receive copies, and take nothing from any channel. Its Channel is then only
+	// the name for which it needs permission.
+	Watch bool
 }
 
 // Open returns a connection for a caller that encodes its own commands; see nsqconn.Conn.Stream.
@@ -63,6 +66,9 @@ func (cl Client) dial(ctx context.Context, address string, heartbeat time.Durati
 		},
 		Token: o.AuthSecret, Compress: cl.compress,
 		Dial: (&net.Dialer{Timeout: o.DialTimeout, LocalAddr: o.LocalAddr}).DialContext,
+	}
+	if cl.Watch {
+		cfg.Identify.Watch, cfg.Identify.SampleRate = true, 0 // consumption.show takes the sample
 	}
 	if o.TlsV1 {
 		cfg.TLS = cmp.Or(o.TlsConfig, &tls.Config{MinVersion: tls.VersionTLS12})

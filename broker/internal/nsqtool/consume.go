@@ -8,15 +8,11 @@ import (
 	"time"
 
 	"pestle/broker/nsq"
-	"pestle/broker/state"
 )
 
 const (
 	// closeTimeout is how long a consumer that stops waits for the servers' confirmations.
 	closeTimeout = 10 * time.Second
-	// settleTime is how long a tail leaves Pestle to record its last finishes. The broker
-	// would otherwise delete the channel first, and could return printed messages to the topic.
-	settleTime = 150 * time.Millisecond
 	// tickInterval is the time between two calls of Sink.Tick.
 	tickInterval = 250 * time.Millisecond
 	// eventBuffer is the number of received messages that may wait for the sink.
@@ -52,8 +48,9 @@ type consumption struct {
 	sink              Sink
 	subscriptions     map[*subscription]bool
 	written, finished int64
-	flushBy           time.Time // zero if every written message has been finished
-	warned            bool      // about nsqd's backlog
+	flushBy           time.Time       // zero if every written message has been finished
+	warned            bool            // about nsqd's backlog, or about a gap in a watch
+	shown             map[stream]mark // with Watch
 }
 
 // Run passes messages to the sink until the context ends, the limit is reached or the sink
@@ -69,14 +66,11 @@ func (c *Consumer) Run(ctx context.Context, sink Sink) (int64, error) {
 		s.running.Wait()
 		close(events)
 	}()
-	r := consumption{Consumer: c, sink: sink, subscriptions: map[*subscription]bool{}}
+	r := consumption{Consumer: c, sink: sink, subscriptions: map[*subscription]bool{}, shown: map[stream]mark{}}
 	err := r.consume(ctx, events)
 	cancel(nil)
 	if err == nil {
 		err = r.finish()
-	}
-	if r.finished > 0 && strings.HasPrefix(c.Channel, state.TailPrefix) {
-		r.settle()
 	}
 	r.stop(events)
 	return r.finished, errors.Join(err, startErr)
@@ -116,6 +110,8 @@ func (r *consumption) handle(e event) error {
 		r.subscriptions[sub] = true
 		r.answer(sub, nil)
 		return nil
+	case r.Watch:
+		return r.show(sub, e.message)
 	}
 	r.warnOfBacklog(sub, e.message)
 	if err := r.sink.Write(e.message); err != nil {
@@ -160,6 +156,9 @@ func (r *consumption) finish() error {
 // answer finishes messages. It first lowers the RDY count to the number of messages that are
 // still wanted, so that the server does not deliver more.
 func (r *consumption) answer(sub *subscription, finished []nsq.MessageID) {
+	if r.Watch {
+		return
+	}
 	ready := min(int64(r.MaxInFlight), sub.Server.MaxReady)
 	if r.Limit > 0 {
 		ready = min(ready, r.Limit-r.finished)
@@ -175,18 +174,15 @@ func (r *consumption) answer(sub *subscription, finished []nsq.MessageID) {
 	})
 }
 
-// settle stops the deliveries, and waits for the finishes to be recorded.
-func (r *consumption) settle() {
-	for sub := range r.subscriptions {
-		sub.SendNow(func(c *nsq.Client) { c.Ready(0) })
-	}
-	time.Sleep(settleTime)
-}
-
 // stop closes all subscriptions. It waits for the responses to CLS, which show that the
 // servers have processed every FIN, and returns the messages that were not finished.
 func (r *consumption) stop(events <-chan event) {
 	for sub := range r.subscriptions {
+		if r.Watch { // it has nothing to confirm
+			delete(r.subscriptions, sub)
+			sub.Close()
+			continue
+		}
 		sub.SendNow((*nsq.Client).StartClose)
 	}
 	timeout := time.After(closeTimeout)

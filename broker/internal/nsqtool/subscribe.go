@@ -159,6 +159,10 @@ func (s *subscriber) connect(ctx context.Context, everConnected bool) (connected
 func (s *subscriber) subscribe(ctx context.Context, t target) attempt {
 	since := time.Now()
 	c, err := s.dial(ctx, t.address, s.Config.HeartbeatInterval)
+	if err == nil && s.Watch && !c.Server.Watch {
+		c.Close()
+		err = fmt.Errorf("%s: %w", t.address, errCannotWatch)
+	}
 	if err == nil {
 		err = call(ctx, c, nsq.NoticeSubscribed, func(c *nsq.Client) { c.Subscribe(t.topic, s.Channel) })
 	}
