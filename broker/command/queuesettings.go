@@ -42,12 +42,15 @@ const (
 	settingBool
 )
 
-const retentionPath = "/topic/retention"
+const (
+	retentionPath  = "/topic/retention"
+	keepUnfinished = "keep_unfinished"
+)
 
 var retentionSetting = queueSetting{name: "retention", path: retentionPath, keys: []settingKey{
-	{"max_age", settingText, "keep messages, finished or not, for this `duration`, such as 24h or 7d"},
-	{"max_bytes", settingSize, "keep the newest messages, finished or not, up to this `size`, such as 10GiB"},
-	{"keep_unfinished", settingBool, "let --max-age and --max-bytes discard only finished messages"},
+	{"max_age", settingText, "keep finished messages for this `duration`, such as 24h or 7d"},
+	{"max_bytes", settingSize, "keep finished messages while they are among the newest that fit in this `size`, such as 10GiB"},
+	{keepUnfinished, settingBool, "if false, --max-age and --max-bytes also discard unfinished messages"},
 	{"ttl", settingText, "`duration` after which an unfinished message expires"},
 	{"max_length", settingNumber, "most unfinished `messages` that a channel may have"},
 	{"when_full", settingText, "`action` at --max-length: refuse (the default) or drop_oldest"},
@@ -152,7 +155,7 @@ func (s queueSetting) command(node *clusterNode, cmd *cobra.Command) *cobra.Comm
 	}
 	for _, k := range s.keys {
 		if k.kind == settingBool {
-			cmd.Flags().Bool(k.flag(), false, k.about)
+			cmd.Flags().Bool(k.flag(), k.name == keepUnfinished, k.about)
 		} else {
 			cmd.Flags().String(k.flag(), "", k.about)
 		}
@@ -203,6 +206,13 @@ func (s queueSetting) withFlags(cmd *cobra.Command, current settingValues) (valu
 			values[k.name], changed = k.encode(f.Value.String()), true
 		} else if old := current[k.name]; old != nil && string(old) != `""` && string(values[s.needs[k.name]]) != "0" {
 			values[k.name] = old
+		}
+	}
+	if s.path == retentionPath && !cmd.Flags().Changed("keep-unfinished") {
+		without := maps.Clone(values)
+		delete(without, keepUnfinished)
+		if !without.retains() {
+			return without, changed
 		}
 	}
 	return values, changed

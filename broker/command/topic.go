@@ -49,10 +49,10 @@ func topicRetentionCommand(node *clusterNode) *cobra.Command {
 0 is no limit. Each limit applies to each partition separately.
 
 Without limits, a message is kept until every channel has finished it. With
---max-age or --max-bytes, finished messages are kept for replay, and a channel
-that falls behind the limit loses messages unless you add --keep-unfinished.`,
+--max-age or --max-bytes, finished messages are kept for replay too. Those two
+limits discard unfinished messages only with --keep-unfinished=false.`,
 		Example: `  pestle topic retention orders
-  pestle topic retention orders --max-age 7d --max-bytes 10GiB --keep-unfinished
+  pestle topic retention orders --max-age 7d --max-bytes 10GiB
   pestle topic retention quotes --ttl 30s
   pestle topic retention jobs --max-length 100000 --when-full refuse
   pestle topic retention orders --remove`,

@@ -172,7 +172,7 @@ it again. With - as FILE, it reads standard input.
   topics:
     - name: orders
       partitions: 4
-      retention: {max_age: 7d, keep_unfinished: true}
+      retention: {max_age: 7d}
       deduplication: {window: 10m}
       channels:
         - name: billing

@@ -34,7 +34,7 @@ type mixedConsumer struct {
 var (
 	mixedChannels = [][2]string{{"t", "ch"}, {"t", "other"}, {"dead", "ch"}}
 	keepingLimits = []string{`{}`, `{"max_age": "1h"}`, `{"max_age": "1s", "keep_unfinished": true}`, `{"max_bytes": 300, "keep_unfinished": true}`, `{"max_length": 8}`}
-	losingLimits  = []string{`{"max_age": "2s"}`, `{"max_bytes": 500}`, `{"ttl": "1s"}`, `{"max_length": 5, "when_full": "drop_oldest"}`}
+	losingLimits  = []string{`{"max_age": "2s", "keep_unfinished": false}`, `{"max_bytes": 500, "keep_unfinished": false}`, `{"ttl": "1s"}`, `{"max_length": 5, "when_full": "drop_oldest"}`}
 	mixedPolicies = []string{
 		`{"max_attempts": 1, "dead_letter_topic": "dead"}`,
 		`{"max_attempts": 2, "backoff": "300ms", "dead_letter_topic": "dead", "max_retrying": 3}`,
@@ -331,7 +331,7 @@ func TestSalvageKeepsRetentionButNoFinishedMessages(t *testing.T) {
 	c.must(1, publishing(0, "c"))
 	c.kill(1)
 	_, found, _ := c.disks[1].salvage()
-	if got := found.Topics[0]; len(got.Messages) != 1 || got.Missing != 0 || string(got.Retention) != `{"max_age":"1h"}` {
+	if got := found.Topics[0]; len(got.Messages) != 1 || got.Missing != 0 || string(got.Retention) != `{"max_age":"1h","keep_unfinished":true}` {
 		t.Errorf("%d messages, %d missing, retention %s", len(got.Messages), got.Missing, got.Retention)
 	}
 }

@@ -65,7 +65,7 @@ func TestFollowerCatchesUpWithABusyTopic(t *testing.T) {
 		idleChannels int
 		sizes        []int // of the messages in a batch
 	}{
-		{"retention", `{"max_bytes": "256KiB"}`, 256 << 10, 0, equal},
+		{"retention", `{"max_bytes": "256KiB", "keep_unfinished": false}`, 256 << 10, 0, equal},
 		{"a growing backlog", `{"ttl": "1h"}`, 256 << 10, 0, equal},
 		{"responses that end early", `{"ttl": "1h"}`, 32 << 10, 0, []int{900, 10, 10, 10, 10, 10, 900, 900, 10, 2000}},
 		{"a large state", `{"ttl": "1h"}`, 256 << 10, 150, equal},
@@ -132,7 +132,7 @@ func TestEveryNodeKnowsWhatAFollowerHasToCopy(t *testing.T) {
 // The publishers add several times as many messages during a commit as one step can trim.
 func TestRetentionKeepsUpWithABusyTopic(t *testing.T) {
 	const perSecond = 5000
-	for _, limits := range []string{`{"max_bytes": 10000}`, `{"max_age": "200ms"}`, `{"max_length": 1000, "when_full": "drop_oldest"}`} {
+	for _, limits := range []string{`{"max_bytes": 10000, "keep_unfinished": false}`, `{"max_age": "200ms", "keep_unfinished": false}`, `{"max_length": 1000, "when_full": "drop_oldest"}`} {
 		t.Run(limits, func(t *testing.T) {
 			c := newCluster(t, 3, step.Config{Thresholds: step.Thresholds{StepBudget: 32}})
 			c.publish(1, "OK", "first")

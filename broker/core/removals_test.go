@@ -34,7 +34,7 @@ func TestEveryRemovalIsCountedByItsCause(t *testing.T) {
 	c.must(1, publishing(0, "a", "b", "c"))
 	c.pass(100 * step.Millisecond)
 	c.wantConsumed("b", "c")
-	for i, limits := range []string{`{"ttl": "1s"}`, `{"max_age": "1s"}`, `{"max_bytes": 1}`} {
+	for i, limits := range []string{`{"ttl": "1s"}`, `{"max_age": "1s", "keep_unfinished": false}`, `{"max_bytes": 1, "keep_unfinished": false}`} {
 		c.must(1, setRetention(limits))
 		c.must(1, publishing(0, numbered(0, 3+i)...))
 		c.pass(3 * second)

@@ -193,10 +193,10 @@ func TestLimitsDiscardTheOldestMessages(t *testing.T) {
 		limits            string
 		delivered, replay []string
 	}{
-		{`{"max_age": "20s"}`, recent, recent},
-		{`{"max_age": "20s", "keep_unfinished": true}`, all, recent},
-		{`{"max_bytes": 10000}`, recent, recent},
-		{`{"max_bytes": 10000, "keep_unfinished": true}`, all, recent},
+		{`{"max_age": "20s", "keep_unfinished": false}`, recent, recent},
+		{`{"max_age": "20s"}`, all, recent},
+		{`{"max_bytes": 10000, "keep_unfinished": false}`, recent, recent},
+		{`{"max_bytes": 10000}`, all, recent},
 		{`{"ttl": "20s"}`, recent, nil},
 		{`{"max_length": 100, "when_full": "drop_oldest"}`, recent, nil},
 	} {
@@ -226,7 +226,7 @@ func TestLimitsDiscardTheOldestMessages(t *testing.T) {
 }
 
 func TestIdleTopicGivesItsDiskSpaceBack(t *testing.T) {
-	c := retaining(t, 1, paged(), `{"max_age": "10s"}`)
+	c := retaining(t, 1, paged(), `{"max_age": "10s", "keep_unfinished": false}`)
 	for i := range 40 {
 		c.must(1, publishing(0, numbered(50*i, 50)...))
 	}
@@ -315,7 +315,7 @@ func TestPeekShowsEachStateAndChangesNothing(t *testing.T) {
 // messages, and while leaders change. The counters must stay right, and a removed message
 // must stay gone.
 func TestHistoryOperationsInRandomOrder(t *testing.T) {
-	limits := []string{`{}`, `{"max_age": "2s"}`, `{"max_bytes": 3000}`, `{"ttl": "1s"}`, `{"max_age": "1h"}`, `{"max_length": 20, "when_full": "drop_oldest"}`}
+	limits := []string{`{}`, `{"max_age": "2s", "keep_unfinished": false}`, `{"max_bytes": 3000, "keep_unfinished": false}`, `{"ttl": "1s"}`, `{"max_age": "1h"}`, `{"max_length": 20, "when_full": "drop_oldest"}`}
 	for seed := range uint64(6) {
 		dice := rand.New(rand.NewPCG(seed, 0))
 		c := retaining(t, 3, paged(), limits[seed])
@@ -434,7 +434,7 @@ func TestStatsShowTheAgeAndSizeOfABacklogThatIsOnlyOnDisk(t *testing.T) {
 }
 
 func TestSizeLimitMeasuresThePartlyTrimmedIndexPage(t *testing.T) {
-	c := retaining(t, 1, step.Config{}, `{"max_bytes": "1GiB"}`)
+	c := retaining(t, 1, step.Config{}, `{"max_bytes": "1GiB", "keep_unfinished": false}`)
 	c.must(1, publishing(0, slices.Repeat([]string{strings.Repeat("x", 1000)}, 8)...))
 	c.must(1, publishing(0, numbered(0, 40)...))
 	for file := c.nodes[1].core.writer.Current().Seq; c.nodes[1].core.writer.Current().Seq < file+2; {
@@ -442,7 +442,7 @@ func TestSizeLimitMeasuresThePartlyTrimmedIndexPage(t *testing.T) {
 	}
 	c.nodes[1].restart()
 	c.pass(second)
-	c.must(1, setRetention(`{"max_bytes": 4500}`)) // the small messages take 4,000 bytes
+	c.must(1, setRetention(`{"max_bytes": 4500, "keep_unfinished": false}`)) // the small messages take 4,000 bytes
 	c.pass(3 * second)
 	c.wantConsumed(numbered(0, 40)...)
 }

@@ -6,7 +6,7 @@ import "pestle/broker/step"
 // them, and discarding all of them at once.
 func scaleRetained(s *scaleRun) {
 	s.hangUp(s.subscribe(s.lead(), 1, 0, oneChannel))
-	s.askOne(setRetention(`{"max_age": "30s", "max_bytes": 1000000000}`))
+	s.askOne(setRetention(`{"max_age": "30s", "max_bytes": 1000000000, "keep_unfinished": false}`))
 	s.cell("created", func() { s.fill(s.n, 0) })
 	s.observe()
 	s.cell("skipped", func() { s.askOne(seekTo(step.AtLatest, 0)) })

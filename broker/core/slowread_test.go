@@ -22,9 +22,9 @@ func TestRulesThatChangeDuringAReadApply(t *testing.T) {
 	}{
 		{"nothing", `{"ttl": "1h"}`, nil, 2, 0},
 		{"ttl", `{"ttl": "1s"}`, nil, 0, 0},
-		{"max_age", `{"max_age": "1s"}`, nil, 0, 0},
+		{"max_age", `{"max_age": "1s", "keep_unfinished": false}`, nil, 0, 0},
 		{"max_age with keep_unfinished", `{"max_age": "1s", "keep_unfinished": true}`, nil, 2, 0},
-		{"max_bytes", `{"max_bytes": 1}`, nil, 1, 0},
+		{"max_bytes", `{"max_bytes": 1, "keep_unfinished": false}`, nil, 1, 0},
 		{"pause", `{"ttl": "1h"}`, []step.Request{pause}, 0, 2},
 		{"pause and resume", `{"ttl": "1h"}`, []step.Request{pause, resume}, 2, 0},
 		{"pause of the topic", `{"ttl": "1h"}`, []step.Request{{Kind: step.ReqPause, Topic: "t"}}, 2, 0},

@@ -10,13 +10,13 @@ import (
 func TestDelayedMessageIsRetainedFromItsDueTime(t *testing.T) {
 	for name, end := range map[string]func(*rigs){
 		"age":          func(c *rigs) { c.pass(10 * second) },
-		"size":         func(c *rigs) { c.must(1, setRetention(`{"max_age": "10s", "max_bytes": 2}`)) },
+		"size":         func(c *rigs) { c.must(1, setRetention(`{"max_age": "10s", "max_bytes": 2, "keep_unfinished": false}`)) },
 		"emptying":     func(c *rigs) { c.must(1, step.Request{Kind: step.ReqEmpty, Topic: "t"}) },
 		"no retention": func(c *rigs) { c.must(1, setRetention(`{"ttl": "1h"}`)) },
 		"deletion":     func(c *rigs) { c.must(1, removal(step.ReqDeleteMessage, c.peekAll(1, "", 0)[0].ID)) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := retaining(t, 1, step.Config{}, `{"max_age": "10s"}`)
+			c := retaining(t, 1, step.Config{}, `{"max_age": "10s", "keep_unfinished": false}`)
 			partition := func() *state.Partition { return c.partitionsAt(1)[0] }
 			c.must(1, publishing(15_000, "delayed"))
 			c.must(1, publishing(0, "old"))
@@ -45,7 +45,7 @@ func TestDelayedMessageDoesNotHoldUpExpiryWithoutChannels(t *testing.T) {
 		left   int64
 	}{
 		{`{"ttl": "2s"}`, 4, 2},
-		{`{"max_age": "2s"}`, 4, 2},
+		{`{"max_age": "2s", "keep_unfinished": false}`, 4, 2},
 		{`{"max_length": 1, "when_full": "drop_oldest"}`, 4, 2},
 		{`{"ttl": "2s", "max_age": "1h"}`, 4, 5},
 		{`{"max_age": "2s", "keep_unfinished": true}`, 4, 5},
@@ -76,7 +76,7 @@ func TestDelayedMessageDoesNotHoldUpExpiryWithoutChannels(t *testing.T) {
 
 func TestSeekOverDelayedMessagesIsSpreadOverSteps(t *testing.T) {
 	const delayed = 1500
-	c := retaining(t, 1, step.Config{Thresholds: step.Thresholds{StepBudget: 50}}, `{"max_age": "1s"}`)
+	c := retaining(t, 1, step.Config{Thresholds: step.Thresholds{StepBudget: 50}}, `{"max_age": "1s", "keep_unfinished": false}`)
 	for range delayed {
 		c.must(1, publishing(0, "now"))
 		c.must(1, publishing(3_000_000, "later"))

@@ -29,10 +29,10 @@ func (s *httpAPI) changeSetting(ctx context.Context, req step.Request) (any, err
 	}
 	var after brokerapi.Retention
 	if limitsIn(before.Limits) == (state.Retention{}) || json.Unmarshal(reply.Value, &after) != nil {
-		return warned{json.RawMessage(reply.Value), settingWarnings(req)}, nil
+		return warned{json.RawMessage(reply.Value), policyWarnings(req)}, nil
 	}
 	after.Discarded = discardedBy(before, after.Limits)
-	return warned{after, append(retentionWarnings(req, before.Limits, after.Discarded), settingWarnings(req)...)}, nil
+	return warned{after, append(retentionWarnings(req, before.Limits, after.Discarded), policyWarnings(req)...)}, nil
 }
 
 // noteSideEffects sets the number of messages that each change of /topic/apply discards, and
@@ -44,7 +44,7 @@ func (s *httpAPI) noteSideEffects(ctx context.Context, changes []change) (warnin
 			x.Discarded = discardedBy(s.readRetention(ctx, x.Topic), x.New)
 			warnings = append(warnings, retentionWarnings(x.request, x.Old, x.Discarded)...)
 		}
-		warnings = append(warnings, settingWarnings(x.request)...)
+		warnings = append(warnings, policyWarnings(x.request)...)
 	}
 	if more := len(warnings) - maxWarnings; more > 0 {
 		warnings = append(warnings[:maxWarnings], fmt.Sprintf("%d more warnings are left out", more))
@@ -83,7 +83,7 @@ func discardedBy(before brokerapi.Retention, limits json.RawMessage) int64 {
 func retentionWarnings(req step.Request, former json.RawMessage, discarded int64) (warnings []string) {
 	var removed []string
 	before, given := keysIn(former), keysIn(req.Value)
-	for _, key := range []string{"max_age", "max_bytes", "keep_unfinished", "ttl", "max_length"} {
+	for _, key := range []string{"max_age", "max_bytes", "ttl", "max_length"} {
 		if req.Kind == step.ReqSet && before[key] != nil && given[key] == nil {
 			removed = append(removed, key)
 		}
@@ -95,26 +95,6 @@ func retentionWarnings(req step.Request, former json.RawMessage, discarded int64
 		warnings = append(warnings, fmt.Sprintf("without max_age or max_bytes, topic %s discards %s for replay", req.Topic, format.Counted(discarded, "message")+" that it retained"))
 	}
 	return warnings
-}
-
-// settingWarnings returns the warnings about a new setting that do not depend on the former one.
-func settingWarnings(req step.Request) []string {
-	return append(refusalWarnings(req), policyWarnings(req)...)
-}
-
-// refusalWarnings warns if a topic refuses publishes when it is full, which suggests that it never
-// drops a message to make room, although its size limit does.
-func refusalWarnings(req step.Request) []string {
-	if req.Kind != step.ReqSet || req.Setting != state.RetentionSetting {
-		return nil
-	}
-	limits := limitsIn(req.Value)
-	refuses := limits.MaxLength != 0 && !limits.DropOldest
-	discards := limits.MaxBytes != 0 && !limits.KeepUnfinished
-	if !refuses || !discards {
-		return nil
-	}
-	return []string{fmt.Sprintf("topic %s refuses publishes only at max_length, and discards unfinished messages at max_bytes; to keep them, set keep_unfinished", req.Topic)}
 }
 
 // policyWarnings warns if a request makes an ordered channel give up on messages without saying

@@ -13,7 +13,7 @@ func TestResponsesReportSideEffects(t *testing.T) {
 	const limits, policy = "/topic/retention?topic=t", "/channel/policy?topic=t&channel=c"
 	for _, x := range []struct{ method, path, body, want string }{
 		{"POST", "/topic/create?topic=t", "", ""},
-		{"POST", limits, `{"max_bytes": "1GiB", "ttl": "1h"}`, `{"topic":"t","retention":{"max_bytes":1073741824,"ttl":"1h"}}`},
+		{"POST", limits, `{"max_bytes": "1GiB", "ttl": "1h"}`, `{"topic":"t","retention":{"max_bytes":1073741824,"keep_unfinished":true,"ttl":"1h"}}`},
 		{"POST", limits, `{"max_bytes": "1 cow"}`, `or a size such as`},
 		{"POST", "/mpub?topic=t", "a\nb\nc", "OK"},
 		{"GET", "/channel/seek?topic=t&channel=c&start=2", "", `{"skipped_count":2,"replayed_count":0}`},

@@ -29,7 +29,7 @@ func BenchmarkMaintenance(b *testing.B) {
 	c := newFixture(b, 3)
 	leader := c.createTopic("t")
 	_, err := plain.at(c.brokers[leader].HTTP).Do(b.Context(), brokerapi.Request{
-		Method: http.MethodPost, Path: "/topic/retention", Query: url.Values{"topic": {"t"}}, Body: []byte(`{"max_bytes": "256MiB"}`),
+		Method: http.MethodPost, Path: "/topic/retention", Query: url.Values{"topic": {"t"}}, Body: []byte(`{"max_bytes": "256MiB", "keep_unfinished": false}`),
 	})
 	c.check(err)
 	c.highestRate(leader) // fills the topic, so that journal files are recycled from now on

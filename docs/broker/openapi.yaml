@@ -975,9 +975,9 @@ components:
       type: object
       description: Each limit applies to each partition.
       properties:
-        max_age: {$ref: "#/components/schemas/Duration", description: "Keep messages for this duration, finished or not."}
-        max_bytes: {type: [integer, string], description: "Keep the newest messages that fit in this size, such as 1GiB."}
-        keep_unfinished: {type: boolean, description: max_age and max_bytes discard only finished messages.}
+        max_age: {$ref: "#/components/schemas/Duration", description: "Keep finished messages for this duration."}
+        max_bytes: {type: [integer, string], description: "Keep finished messages while they are among the newest that fit in this size, such as 1GiB."}
+        keep_unfinished: {type: boolean, default: true, description: "If false, max_age and max_bytes also discard unfinished messages. It needs one of them."}
         ttl: {$ref: "#/components/schemas/Duration", description: The age at which an unfinished message expires.}
         max_length: {type: integer, description: The most unfinished messages of any channel.}
         when_full: {type: string, enum: [refuse, drop_oldest]}

@@ -177,7 +177,7 @@ func retentionOf(limits queue.Retention) (s setting[queue.Retention]) {
 	}
 	add(limits.MaxAge > 0, "max_age", formatDuration(limits.MaxAge))
 	add(limits.MaxBytes > 0, "max_bytes", limits.MaxBytes)
-	add(limits.KeepUnfinished, "keep_unfinished", true)
+	add(limits.KeepUnfinished || limits.MaxAge > 0 || limits.MaxBytes > 0, "keep_unfinished", limits.KeepUnfinished)
 	add(limits.TTL > 0, "ttl", formatDuration(limits.TTL))
 	add(limits.MaxLength > 0, "max_length", limits.MaxLength)
 	add(limits.DropOldest, "when_full", "drop_oldest")

@@ -170,7 +170,7 @@ func retentionAndReplay(b *browser, node *broker, ui string) {
 	b.confirm("Save", "max_age", "2h")
 	node.await("/topic/retention?topic=orders", `"max_age":"2h"`)
 	b.act("Edit limits", "Save", "max_length", "1000")
-	node.await("/topic/retention?topic=orders", `"max_age":"2h"`, `"max_length":1000`)
+	node.await("/topic/retention?topic=orders", `"max_age":"2h"`, `"keep_unfinished":true`, `"max_length":1000`)
 
 	b.open(ui+"topics/orders/audit", "audit")
 	b.click("main", "Seek")

@@ -22,7 +22,8 @@ const (
 	whenFullDrop   = "drop_oldest"
 )
 
-// Parse reads and checks the JSON form of retention limits.
+// Parse reads and checks the JSON form of retention limits. With max_age or max_bytes,
+// keep_unfinished is true unless the body says otherwise.
 func Parse(body []byte) (state.Retention, error) {
 	var r state.Retention
 	whenFull := keyvalue.Field{Key: "when_full", Want: `"` + whenFullRefuse + `" or "` + whenFullDrop + `"`, Set: func(value []byte) bool {
@@ -40,6 +41,9 @@ func Parse(body []byte) (state.Retention, error) {
 		return r, errors.New("keep_unfinished needs max_age or max_bytes; without them, unfinished messages are kept anyway")
 	case r.MaxLength == 0 && slices.Contains(keys, "when_full"):
 		return r, errors.New("when_full needs max_length")
+	}
+	if !slices.Contains(keys, "keep_unfinished") {
+		r.KeepUnfinished = r.Retains()
 	}
 	return r, nil
 }
@@ -63,7 +67,7 @@ func sizeField(key string, to *int64) keyvalue.Field {
 type JSON struct {
 	MaxAge         string `json:"max_age,omitempty"`
 	MaxBytes       int64  `json:"max_bytes,omitempty"`
-	KeepUnfinished bool   `json:"keep_unfinished,omitempty"`
+	KeepUnfinished *bool  `json:"keep_unfinished,omitempty"` // present with MaxAge or MaxBytes, so that false survives being sent back
 	TTL            string `json:"ttl,omitempty"`
 	MaxLength      int64  `json:"max_length,omitempty"`
 	WhenFull       string `json:"when_full,omitempty"`
@@ -74,7 +78,10 @@ func Show(r state.Retention) *JSON {
 	if r == (state.Retention{}) {
 		return nil
 	}
-	out := &JSON{MaxBytes: r.MaxBytes, KeepUnfinished: r.KeepUnfinished, MaxLength: r.MaxLength}
+	out := &JSON{MaxBytes: r.MaxBytes, MaxLength: r.MaxLength}
+	if r.Retains() {
+		out.KeepUnfinished = &r.KeepUnfinished
+	}
 	if r.MaxAge != 0 {
 		out.MaxAge = keyvalue.FormatDuration(r.MaxAge)
 	}

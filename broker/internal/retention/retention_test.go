@@ -23,9 +23,25 @@ func TestInvalidLimitsAreExplained(t *testing.T) {
 	}
 }
 
+func TestUnfinishedMessagesAreKeptUnlessTheUserSaysOtherwise(t *testing.T) {
+	for body, want := range map[string]string{
+		`{"max_age": "1h"}`:                           `{"max_age":"1h","keep_unfinished":true}`,
+		`{"max_bytes": 5}`:                            `{"max_bytes":5,"keep_unfinished":true}`,
+		`{"max_age": "1h", "keep_unfinished": false}`: `{"max_age":"1h","keep_unfinished":false}`,
+		`{"ttl": "1h"}`:                               `{"ttl":"1h"}`,
+		`{"max_age": "0s"}`:                           `null`,
+	} {
+		r, err := Parse([]byte(body))
+		if shown, _ := json.Marshal(Show(r)); err != nil || string(shown) != want {
+			t.Errorf("%s is shown as %s, error %v; want %s", body, shown, err, want)
+		}
+	}
+}
+
 // Accepted limits survive being stored, and being shown and sent back.
 func FuzzParse(f *testing.F) {
 	f.Add(`{"max_age": "1.5d", "max_bytes": 7, "keep_unfinished": true, "ttl": "1ns", "max_length": 3, "when_full": "drop_oldest"}`)
+	f.Add(`{"max_bytes": 7, "keep_unfinished": false}`)
 	f.Fuzz(func(t *testing.T, body string) {
 		r, err := Parse([]byte(body))
 		if err != nil || Show(r) == nil {

@@ -251,9 +251,9 @@ func (s script) awaitExpiry() {
 func (s script) sizeLimit() {
 	s.create("slow")
 	s.publish(8, "")
-	s.do("/topic/retention", `{"max_bytes": 100}`)
+	s.do("/topic/retention", `{"max_bytes": 100, "keep_unfinished": false}`)
 	s.awaitExpiry()
-	s.do("/topic/retention", `{"max_bytes": 100000}`)
+	s.do("/topic/retention", `{"max_bytes": 100000, "keep_unfinished": false}`)
 }
 
 func (s script) expiry() {

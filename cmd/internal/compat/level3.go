@@ -97,7 +97,7 @@ func (s script) chosenRedrive() {
 // room for the publishes of readCluster only because replayed messages do not count.
 func (s script) replay() {
 	s.create("rewound", "skipping")
-	s.do("/topic/retention", `{"max_age": "20000d", "max_length": 6, "when_full": "refuse"}`)
+	s.do("/topic/retention", `{"max_age": "20000d", "max_length": 6, "when_full": "refuse", "keep_unfinished": false}`)
 	s.publish(1, "delay="+decades.String())
 	s.publish(4, "")
 	s.do("/channel/publish?channel=skipping", "only for skipping")
@@ -109,7 +109,7 @@ func (s script) replay() {
 func (s script) ageLimit() {
 	s.create("slow")
 	s.publish(1, "")
-	s.do("/topic/retention", `{"max_age": "1s"}`)
+	s.do("/topic/retention", `{"max_age": "1s", "keep_unfinished": false}`)
 	s.awaitExpiry()
 	s.call(1, "DELETE /topic/retention?topic="+s.topic, "")
 }

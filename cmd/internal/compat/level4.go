@@ -13,7 +13,7 @@ func useLevel4(c *cluster, prefix string) {
 // startPositions creates channels that start at different offsets in each partition.
 func (s script) startPositions() {
 	s.do("/topic/create?partitions=2", "")
-	s.do("/topic/retention", `{"max_age": "20000d"}`)
+	s.do("/topic/retention", `{"max_age": "20000d", "keep_unfinished": false}`)
 	s.create("first")
 	s.publish(2, "partition=0")
 	s.publish(3, "partition=1")
@@ -29,16 +29,16 @@ func (s script) sparedByTrim() {
 	s.publish(1, "")
 	s.publish(1, "key=spared&delay="+decades.String())
 	s.publish(1, "")
-	s.do("/topic/retention", `{"max_age": "1s"}`)
+	s.do("/topic/retention", `{"max_age": "1s", "keep_unfinished": false}`)
 	s.awaitExpired(2)
-	s.do("/topic/retention", `{"max_age": "20000d"}`)
+	s.do("/topic/retention", `{"max_age": "20000d", "keep_unfinished": false}`)
 	s.do("/channel/seek?channel=slow&to=latest", "")
 }
 
 // sparedBySeek shortens a replay that has a delayed message in its middle.
 func (s script) sparedBySeek() {
 	s.create("rewound")
-	s.do("/topic/retention", `{"max_age": "20000d"}`)
+	s.do("/topic/retention", `{"max_age": "20000d", "keep_unfinished": false}`)
 	s.publish(2, "")
 	s.publish(1, "key=spared&delay="+decades.String())
 	s.publish(2, "")

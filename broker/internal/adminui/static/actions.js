@@ -164,13 +164,13 @@ export const retentionFields = [
   { name: "ttl", label: "Time to live", hint: "A message that is unfinished at this age expires." },
   { name: "max_length", label: "Most unfinished messages", ...whole, hint: "The limit for each channel." },
   { name: "when_full", label: "When full", options: [["", "Refuse new messages"], ["drop_oldest", "Drop the oldest"]] },
-  { name: "keep_unfinished", label: "Keep unfinished messages", type: "checkbox", hint: "Without it, a channel that falls behind the age or size loses messages." },
+  { name: "keep_unfinished", label: "Keep unfinished messages", type: "checkbox", hint: "If you clear it, a channel that falls behind the age or size loses messages." },
 ];
 
-// settingJSON returns the fields that are filled in, as the broker's JSON.
-function settingJSON(fields, values) {
+// settingJSON returns the fields that are filled in, as the broker's JSON. The members of more replace them.
+function settingJSON(fields, values, more = {}) {
   const filled = fields.filter((f) => values[f.name] !== "" && values[f.name] !== false);
-  return JSON.stringify(Object.fromEntries(filled.map((f) => [f.name, f.type === "number" ? Number(values[f.name]) : values[f.name]])));
+  return JSON.stringify({ ...Object.fromEntries(filled.map((f) => [f.name, f.type === "number" ? Number(values[f.name]) : values[f.name]])), ...more });
 }
 
 export const editPolicy = (target, policy) => ask({
@@ -191,10 +191,12 @@ export const isLimit = (value) => Boolean(value) && value !== "0s" && value !== 
 export const editRetention = (target, retention) => ask({
   title: `Retention of ${target.topic}`, confirm: "Save", danger: true,
   text: "Each limit applies to each partition, and an empty field sets no limit. Messages beyond the limits are discarded at once, which cannot be undone.",
-  fields: retentionFields.map((f) => ({ ...f, value: isLimit(retention?.[f.name]) ? retention[f.name] : "" })),
+  fields: retentionFields.map((f) => ({ ...f, value: f.type === "checkbox" ? retention?.[f.name] ?? true : isLimit(retention?.[f.name]) ? retention[f.name] : "" })),
   async run(values) {
-    const save = () => post("/topic/retention", target, "Saved the retention limits.", settingJSON(retentionFields, values));
-    if (parseFloat(values.max_age) || parseFloat(values.max_bytes)) return save();
+    const retains = /[1-9]/.test(values.max_age + values.max_bytes);
+    const keep = { keep_unfinished: retains ? values.keep_unfinished : undefined };
+    const save = () => post("/topic/retention", target, "Saved the retention limits.", settingJSON(retentionFields, values, keep));
+    if (retains) return save();
     const { retained_count: retained } = await broker("GET", "/topic/retention", target);
     return retained ? askToDiscard(plural(retained, "retained message"), save) : save();
   },
