@@ -8,9 +8,12 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"pestle/faults"
 	"pestle/history/stream"
 	"pestle/internal/rundir"
 	"pestle/internal/secret"
@@ -30,8 +33,12 @@ func hiderOf(plan scenarios.Plan, o Options) *secret.Hider {
 	return plan.Hider(append(plan.SecretsOfFiles(), o.secrets...)...)
 }
 
-// notScrubbed lists what has no secret, must keep it, or belongs to the programs under test.
-var notScrubbed = []string{rundir.PlanName, rundir.SecretsName, rundir.ImageName, rundir.StateDir, rundir.DataDir}
+// isLeftAlone reports whether a file or directory of a run has no secret, must keep it, or is a
+// broker's store, which a replacement could damage.
+func isLeftAlone(name string) bool {
+	return slices.Contains([]string{rundir.PlanName, rundir.SecretsName, rundir.ImageName, rundir.StateDir}, name) ||
+		strings.HasPrefix(name, path.Join(rundir.DataDir, string(faults.Broker)+"-"))
+}
 
 // scrubRun hides the secrets in the text files of a run directory.
 func scrubRun(dir string, hider *secret.Hider) error {
@@ -40,21 +47,29 @@ func scrubRun(dir string, hider *secret.Hider) error {
 	}
 	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
-		case errors.Is(err, fs.ErrPermission): // then no other user of the results can read it
+		case isOutOfReach(err):
 			return nil
 		case err != nil:
 			return err
-		case entry.IsDir() && (slices.Contains(notScrubbed, name) || name != "." && isRunDir(filepath.Join(dir, name))):
+		case entry.IsDir() && (isLeftAlone(name) || name != "." && isRunDir(filepath.Join(dir, name))):
 			return fs.SkipDir
-		case slices.Contains(notScrubbed, name) || !entry.Type().IsRegular():
+		case isLeftAlone(name) || !entry.Type().IsRegular():
 			return nil
 		}
-		return scrubFile(filepath.Join(dir, name), lineHider(name, hider))
+		if err := scrubFile(filepath.Join(dir, name), lineHider(name, hider)); !isOutOfReach(err) {
+			return err
+		}
+		return nil
 	})
 	if err != nil {
 		return fmt.Errorf("hide the secrets in the run's files: %w", err)
 	}
 	return nil
+}
+
+// isOutOfReach reports whether an error says that a file is gone, or belongs to another user.
+func isOutOfReach(err error) bool {
+	return errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)
 }
 
 // isRunDir reports whether a directory holds a run of its own, such as the repeat of a fault.
@@ -77,9 +92,7 @@ func lineHider(name string, hider *secret.Hider) func([]byte) []byte {
 // scrubFile replaces a file if it has a secret. It leaves a binary file alone, unless it is a log.
 func scrubFile(path string, hide func([]byte) []byte) error {
 	file, err := os.Open(path)
-	if errors.Is(err, fs.ErrPermission) {
-		return nil
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	defer file.Close()

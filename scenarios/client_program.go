@@ -38,7 +38,7 @@ func clientProgramKeys() []form.Key {
 	const mapping = "a mapping of names to single values"
 	return []form.Key{
 		{Path: clientCommandKey, Shape: form.Command, Lo: 1, Hi: form.MaxCommandWords, Required: true, About: "Your client program and its arguments. No shell reads them. The program runs in the directory of the scenario file, or in the current directory if --set gives the command. Pestle replaces {here} with that directory, {role} with producer or consumer, and {release} with the directory of the target's installed release."},
-		{Path: clientKey + ".env", Shape: form.Any, Form: mapping, About: "Variables that are added to the program's environment. The values can have the same placeholders as the command. They are stored in the plan, so leave secrets in your own environment, which the program inherits."},
+		{Path: clientKey + ".env", Shape: form.Any, Form: mapping, About: "Variables that are added to the program's environment. The values can have the same placeholders as the command. The program also inherits your environment."},
 		{Path: clientKey + ".settings", Shape: form.Any, Form: mapping, About: "Values that the program gets as strings in its hello request, together with target.settings."},
 		{Path: clientKey + ".start_within", Shape: form.Duration, Lo: second, Hi: maxClientStart, Default: "1m", About: "The time that the program has to answer hello."},
 	}

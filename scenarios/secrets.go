@@ -57,12 +57,16 @@ func (p Plan) Sealed() Plan {
 	}
 	sealer := secret.NewSealer(known, public)
 	maps.Copy(sealer.Values, p.Secrets)
-	p = secret.Rewrite(p, func(at secret.Place, text string) string {
-		if !isUserText(at) {
-			return text
-		}
-		return sealer.Seal(at, text)
-	})
+	sealer.Reserve(p.allText())
+	isVariable := func(at secret.Place) bool { return at.Field == "env" }
+	for _, isDue := range []func(secret.Place) bool{isVariable, isUserText} { // a variable has the first claim to its name
+		p = secret.Rewrite(p, func(at secret.Place, text string) string {
+			if !isDue(at) {
+				return text
+			}
+			return sealer.Seal(at, text)
+		})
+	}
 	if len(sealer.Values) > 0 {
 		p.Secrets = sealer.Values
 	}
@@ -135,7 +139,7 @@ func (p Plan) Revealed() (Plan, error) {
 	slices.Sort(missing)
 	missing = slices.Compact(missing)
 	return p, fmt.Errorf("%w: set %s in the environment, or put the run's %s beside its %s",
-		ErrMissingSecret, strings.Join(missing, " and "), rundir.SecretsName, rundir.PlanName)
+		ErrMissingSecret, strings.Join(missing, ", "), rundir.SecretsName, rundir.PlanName)
 }
 
 // Hider returns what hides the secrets of a run: those of the plan, of this process's environment,
@@ -167,33 +171,37 @@ func (p Plan) KnownSecrets() []secret.Known {
 }
 
 // SecretsOfFiles returns the secrets that the user's programs may read by themselves: those in the
-// env files of their directories, and in the files that variables such as DB_PASSWORD_FILE name.
+// usual files of their directories, and in the files that their variables and arguments name.
 func (p Plan) SecretsOfFiles() []secret.Known {
 	var finder secret.Finder
 	var dirs []string
-	variables := os.Environ()
+	named := os.Environ() // NAME=PATH or FLAG=PATH, if it names a file
 	secret.Rewrite(p, func(at secret.Place, text string) string {
 		if at.Field == "dir" && text != "" {
 			dirs = append(dirs, text)
 		} else if at.Field == "env" {
-			variables = append(variables, at.Key+"="+text)
+			named = append(named, at.Key+"="+text)
+		} else if at.InList && isUserText(at) {
+			named = append(named, text, at.Previous+"="+text)
 		}
 		return text
 	})
 	for _, dir := range dirs {
-		finder.SearchEnvFiles(dir)
-		for _, pair := range variables {
+		finder.SearchUsualFiles(dir)
+		for _, pair := range named {
 			name, path, _ := strings.Cut(pair, "=")
-			finder.AddNamedFile(name, path, dir)
+			finder.SearchNamedFile(name, path, dir)
 		}
 	}
 	return finder.Known()
 }
 
 // PublicText returns the texts of the sealed plan, which are stored as they are.
-func (p Plan) PublicText() string {
+func (p Plan) PublicText() string { return p.Sealed().allText() }
+
+func (p Plan) allText() string {
 	var texts []string
-	secret.Rewrite(p.Sealed(), func(_ secret.Place, text string) string {
+	secret.Rewrite(p, func(_ secret.Place, text string) string {
 		texts = append(texts, text)
 		return text
 	})

@@ -19,7 +19,7 @@ application:
   command: [python3, app.py, "{addresses}", --password, "zq1 zq1", --api-key=zq2, "postgres://u:zq3@{host}/orders", zq4-inherited]
   env: {DB_PASSWORD: "zq5'\"", BROKER: "amqp://u:zq6-url@mq", ADMIN_PASS: orders, PIN_TOKEN: "1", ROUTING_KEY: created}
   input: '{"id": "{id}", "account_key": "alice", "api_key": "zq7-input"}'
-  effects: {command: [sh, -c, "mysql -pzq8 -e 'select id from orders'"]}
+  effects: {command: [sh, -c, "MYSQL_PWD=zqword mysql -pzq8 -S {data}/db -e 'select id from orders'"]}
 workload: {topic: orders}
 faults:
   - {kind: command, target: broker-1, run: [redis-cli, -a, zq9, ping], for: 1s}
@@ -52,7 +52,7 @@ func TestAStoredPlanHasOnlyTheNamesOfItsSecrets(t *testing.T) {
 	}
 	for _, kept := range []string{
 		`"DB_PASSWORD":"__secret_DB_PASSWORD__"`, `"BROKER":"__secret_BROKER__"`, `"ADMIN_PASS":"__secret_ADMIN_PASS__"`, `"__secret_SHOP_TOKEN__"`,
-		`"ROUTING_KEY":"created"`, `"topic":"orders"`, "select id from orders", "alice", "@{host}/orders",
+		`"ROUTING_KEY":"created"`, `"topic":"orders"`, "-S {data}/db -e 'select id from orders'", "alice", "@{host}/orders",
 	} {
 		if !bytes.Contains(text, []byte(kept)) {
 			t.Errorf("the plan lacks %s: %s", kept, text)
@@ -86,6 +86,17 @@ func TestASecretThatIsNotStoredComesFromTheEnvironment(t *testing.T) {
 	}
 }
 
+func TestTwoSecretsNeverShareAName(t *testing.T) {
+	t.Setenv("PASSWORD", "zq0")
+	for _, value := range []string{"zq0", "__secret_PASSWORD__"} {
+		plan := planWithSecrets(t, "application.env.PASSWORD="+value).Sealed()
+		revealed, err := plan.Revealed()
+		if text := string(revealed.Canonical()); err != nil || !strings.Contains(text, `"PASSWORD":"zq0"`) || revealed.Secrets["PASSWORD_2"] != "zq1 zq1" {
+			t.Errorf("with %s, got %q, %v", value, revealed.Secrets, err)
+		}
+	}
+}
+
 func TestAPlanWithValuesIsReadAsItIs(t *testing.T) {
 	plan := planWithSecrets(t)
 	path := filepath.Join(t.TempDir(), rundir.PlanName)
@@ -115,14 +126,17 @@ func TestSealedSettingsGiveTheSameSealedPlan(t *testing.T) {
 
 func TestTheSecretsOfFilesAreLearned(t *testing.T) {
 	dir := t.TempDir()
-	for name, text := range map[string]string{".env": "STRIPE_KEY=zq1-env # live\nMODE=fast\n", "pw": "zq2-file\n"} {
+	for name, text := range map[string]string{
+		".env": "STRIPE_KEY=zq1-env # live\nMODE=fast\n", "pw": "zq2-file\n", "token": "zq3-file",
+		"config.yaml": "api_key: zq4-usual", "shop.toml": `db_pw = "zq5-named"`, "other.yaml": "api_key: zq6-unused",
+	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	plan := planWithSecrets(t, "application.env.MAIL_PASSWORD_FILE=pw")
+	plan := planWithSecrets(t, "application.env.MAIL_PASSWORD_FILE=pw", "application.prepare=[tool, --token-file, token, --config=shop.toml]")
 	plan.Workload.Application.Dir = dir
-	if got := plan.Hider(plan.SecretsOfFiles()...).Quoted("zq1-env zq2-file fast"); got != "REDACTED REDACTED fast" {
+	if got := plan.Hider(plan.SecretsOfFiles()...).Quoted("zq1-env zq2-file zq3-file zq4-usual zq5-named zq6-unused fast"); got != strings.Repeat("REDACTED ", 5)+"zq6-unused fast" {
 		t.Error(got)
 	}
 }

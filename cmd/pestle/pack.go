@@ -28,10 +28,10 @@ The rate comes from a campaign. The baseline is a run or campaign that should no
 the finding, such as the same scenario on a fixed release. If either is missing, the
 README says so, and pack prints the commands that measure it.
 
-Data directories and key files are never packed. Passwords, tokens and private keys
-that pack recognises in the other files are replaced by REDACTED. Pack prints the
-plan's commands as it packed them. Read them, and look through the archive, before you
-publish it.
+Data directories, key files and secrets.json are never packed. Passwords, tokens and
+private keys that pack recognises in the other files are replaced by REDACTED. Pack
+prints the plan's commands as it packed them. Read them, and look through the archive,
+before you publish it.
 
 For a run of the vm world, pack writes a second, larger archive with the kernel and
 every file that the guest read. With both, anyone who has QEMU replays the run

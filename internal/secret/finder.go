@@ -16,6 +16,10 @@ type Finder struct {
 var (
 	comment = regexp.MustCompile(`(?m)^\s*(#|//|--|%).*`)
 	envLine = regexp.MustCompile(`(?m)^(?:export )?(\w+)=(.*)`)
+	// scriptFlag matches the flag with which a shell takes a whole command line as one word.
+	scriptFlag = regexp.MustCompile(`^-[a-z]*c$`)
+	// authorization matches a variable or a header with credentials, which may follow their scheme.
+	authorization = regexp.MustCompile(`(?i)^[\w-]*authorization(?:_header)?=(?:\w+ )?(\S+)$`)
 )
 
 // Known returns the secrets that f has found.
@@ -41,6 +45,8 @@ func (f *Finder) SearchVariable(name, value string) {
 	f.searchStableVariable(name, value)
 	if isVariable(name, value) {
 		f.Add(Known{Before: name, Value: value})
+	} else if login := authorization.FindStringSubmatch(name + "=" + value); login != nil {
+		f.addUnlessPlain(Known{Value: login[1]})
 	}
 	f.SearchText(value)
 }
@@ -52,9 +58,10 @@ func (f *Finder) SearchCommand(words []string) {
 	f.SearchText(line)
 	for i, word := range words {
 		name, value, _ := strings.Cut(word, "=")
+		isScript := i > 0 && scriptFlag.MatchString(words[i-1])
 		if i > 0 && flagWord.MatchString(words[i-1]) && isVariable(words[i-1], word) && !syntax.MatchString(word) {
 			f.Add(Known{Before: words[i-1], Value: word})
-		} else if !strings.ContainsRune(name, ' ') && flagWord.MatchString(name) && isVariable(name, value) {
+		} else if !isScript && !strings.ContainsRune(name, ' ') && flagWord.MatchString(name) && isVariable(name, value) {
 			f.Add(Known{Before: name, Value: value})
 		}
 		f.SearchText(word)
@@ -99,7 +106,7 @@ func (f *Finder) SearchText(text string) {
 	for _, match := range addressPassword.FindAllStringSubmatch(text, -1) {
 		f.addUnlessPlain(Known{Before: match[1], Value: match[2]})
 	}
-	for _, value := range wholeSecrets(text) {
+	for _, value := range append(wholeSecrets(text), vendorTokens(text)...) {
 		f.Add(Known{Value: value})
 	}
 	f.SearchLists(text)

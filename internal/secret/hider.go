@@ -2,6 +2,7 @@ package secret
 
 import (
 	"cmp"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,11 +21,12 @@ type Known struct {
 //
 //	secret                                 is replaced
 //	hunter2, correct-horse-battery         everywhere
-//	swordfish, 4711                        in quoted text, as a whole word
-//	abc, or a public word such as "guest"  in quoted text, after the name or flag that marked it
+//	swordfish, abc, 4711                   in quoted text, as a whole word
+//	200, or a public word such as "guest"  after the name or flag that marked it
 type Hider struct {
-	distinctive []string // in each spelling
-	ordinary    []string // in each spelling
+	distinctive []string        // in each spelling
+	escaped     []escapedSecret // the distinctive ones that have punctuation
+	ordinary    []string        // in each spelling
 	marked      []markedSecret
 }
 
@@ -35,17 +37,18 @@ type markedSecret struct {
 }
 
 const (
-	minWord        = 4  // a shorter secret is hidden only where it is marked
+	minWord        = 3  // a shorter secret is hidden only where it is marked
 	minDistinctive = 6  // a shorter secret, or start of one, occurs in other text by chance
 	minPhrase      = 16 // a shorter phrase of plain words may be one of Pestle's own
 
 	// commonWords has the default passwords of servers, and the words by which Pestle reads a log.
-	commonWords = "true false none null required password secret token admin guest root test user postgres mysql redis rabbitmq " +
+	commonWords = "the and not for ack fin true false none null required password secret token admin guest root test user postgres mysql redis rabbitmq " +
 		"pestle panic fatal error goroutine tracer failed this broker feels fault file that holds messages exit status signal killed"
 )
 
 var (
 	plainWords = regexp.MustCompile(`^([a-z]+|[0-9]+)([ _:.-]+([a-z]+|[0-9]+))*$`)
+	statusCode = regexp.MustCompile(`^\d{3}$`)
 	messageID  = regexp.MustCompile(`^producer-\d+-\d+$`)
 	// endsEscape matches text whose last letter or digit belongs to an escape, and not to a word.
 	endsEscape = regexp.MustCompile(`(\\[nrt]|\\u[[:xdigit:]]{4}|%[[:xdigit:]]{2}|\x1b\[[\d;]*m)$`)
@@ -67,7 +70,11 @@ func NewHider(secrets []Known, public string) *Hider {
 			h.marked = append(h.marked, markedSecret{k, k.pattern()})
 		}
 		for line := range strings.Lines(k.Value) { // programs print a key line by line
-			h.add(strings.TrimSpace(line), public)
+			line = strings.TrimSpace(line)
+			h.add(line, public)
+			if plain, err := url.PathUnescape(line); err == nil && plain != line {
+				h.add(plain, public)
+			}
 		}
 	}
 	h.distinctive = longestFirst(h.distinctive)
@@ -77,13 +84,20 @@ func NewHider(secrets []Known, public string) *Hider {
 
 func (h *Hider) add(value, public string) {
 	switch {
-	case len(value) < minWord, strings.Contains(Hidden, value), messageID.MatchString(value), HasReference(value):
+	case len(value) < minWord, statusCode.MatchString(value), strings.Contains(Hidden, value), messageID.MatchString(value), HasReference(value):
 	case IsDistinctive(value):
-		if !strings.Contains(public, value) {
-			h.distinctive = append(h.distinctive, spellings(value)...)
+		if !strings.Contains(public, value) && !slices.Contains(h.distinctive, value) {
+			h.addDistinctive(value)
 		}
 	case len(occurrences(public, value, isInWord)) == 0:
 		h.ordinary = append(h.ordinary, spellings(value)...)
+	}
+}
+
+func (h *Hider) addDistinctive(value string) {
+	h.distinctive = append(h.distinctive, spellings(value)...)
+	if e, needed := newEscapedSecret(value); needed {
+		h.escaped = append(h.escaped, e)
 	}
 }
 
@@ -109,12 +123,12 @@ func (h *Hider) Quoted(text string) string {
 	return h.hideCutEnds(replace(text, h.find(text, isInWord), hidden))
 }
 
-// Own hides the distinctive secrets in text that Pestle has composed and may read again.
+// Own hides the distinctive and the marked secrets in text that Pestle has composed and may read again.
 func (h *Hider) Own(text string) string {
 	if h.IsEmpty() {
 		return text
 	}
-	return h.hideCutEnds(replace(text, merged(h.findDistinctive(text)), hidden))
+	return h.hideCutEnds(replace(text, merged(append(h.findDistinctive(text), h.findMarked(text)...)), hidden))
 }
 
 // Error returns an error that matches what err matches, without secrets in its text.
@@ -138,26 +152,34 @@ type span struct{ start, end int }
 
 // find returns the places of all secrets, in order. joins says which bytes continue a word.
 func (h *Hider) find(text string, joins func(byte) bool) []span {
-	found := h.findDistinctive(text)
+	found := append(h.findDistinctive(text), h.findMarked(text)...)
 	for _, word := range h.ordinary {
 		found = append(found, occurrences(text, word, joins)...)
 	}
+	return merged(found)
+}
+
+func (h *Hider) findMarked(text string) (found []span) {
 	for _, m := range h.marked {
 		if !strings.Contains(text, m.Before) {
 			continue
 		}
 		for _, at := range m.pattern.FindAllStringSubmatchIndex(text, -1) {
-			if end := at[3]; end == len(text) || !isInWord(text[end]) {
+			isInName := m.Before[0] == '-' && at[0] > 0 && isInWord(text[at[0]-1]) // as -p is in orders-p1
+			if end := at[3]; !isInName && (end == len(text) || !isInWord(text[end])) {
 				found = append(found, span{at[2], end})
 			}
 		}
 	}
-	return merged(found)
+	return found
 }
 
 func (h *Hider) findDistinctive(text string) (found []span) {
 	for _, spelling := range h.distinctive {
 		found = append(found, occurrences(text, spelling, func(byte) bool { return false })...)
+	}
+	for _, e := range h.escaped {
+		found = append(found, e.find(text)...)
 	}
 	return found
 }

@@ -3,10 +3,13 @@ package secret
 import (
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"html"
 	"net/url"
+	"strconv"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"pgregory.net/rapid"
 )
@@ -26,9 +29,13 @@ func TestASecretNeedsTheMoreContextTheMoreOrdinaryItIs(t *testing.T) {
 		{"DB_PW=hunter2", "xhunter2x", "xREDACTEDx", "xREDACTEDx"},
 		{"DB_PW=swordfish", `swordfish, swordfishes\nswordfish`, `REDACTED, swordfishes\nREDACTED`, ""},
 		{"DB_PW=swordfish", "\x1b[31mswordfish pw%3Dswordfish", "\x1b[31mREDACTED pw%3DREDACTED", ""},
-		{"DB_PW=1", "DB_PW=1 exit status 1 " + ids, "DB_PW=REDACTED exit status 1 " + ids, ""},
-		{"DB_PW=orders", "DB_PW: orders, topic orders", "DB_PW: REDACTED, topic orders", ""},
-		{"URL=amqp://guest:guest@mq", "guest at amqp://guest:guest@mq", "guest at amqp://guest:REDACTED@mq", ""},
+		{"DB_PW=1", "DB_PW=1 exit status 1 " + ids, "DB_PW=REDACTED exit status 1 " + ids, "DB_PW=REDACTED exit status 1 " + ids},
+		{"DB_PW=x7q", "x7q x7qr", "REDACTED x7qr", ""},
+		{"AUTHORIZATION=Basic YWJjOmRlZg==", "Basic YWJjOmRlZg==", "Basic REDACTED", "Basic REDACTED"},
+		{"DB_PW=500", "status 500", "status 500", ""},
+		{"RUN=mysql -p1", "orders-p1", "orders-p1", ""},
+		{"DB_PW=orders", "DB_PW: orders, topic orders", "DB_PW: REDACTED, topic orders", "DB_PW: REDACTED, topic orders"},
+		{"URL=amqp://guest:guest@mq", "guest at amqp://guest:guest@mq", "guest at amqp://guest:REDACTED@mq", "guest at amqp://guest:REDACTED@mq"},
 		{"DB_PW=panic", "panic: x", "panic: x", ""},
 		{"DB_PW=producer", "DB_PW " + ids, "DB_PW " + ids, ""},
 		{"DB_PW=producer-1", ids, ids, ""},
@@ -67,6 +74,57 @@ func TestAnEncodedSecretIsHidden(t *testing.T) {
 		if got := h.Own(base64.StdEncoding.EncodeToString([]byte(user + value))); len(got) > len(Hidden)+10 {
 			t.Errorf("the login of %s became %s", user, got)
 		}
+	}
+}
+
+func TestASecretIsHiddenUnderAnyTwoEncodings(t *testing.T) {
+	inJSON := func(text string) string {
+		literal, _ := json.Marshal(text)
+		return string(literal)
+	}
+	eachByte := func(format string) func(string) string {
+		return func(text string) (escaped string) {
+			for _, b := range []byte(text) {
+				if b < utf8.RuneSelf && b != '+' {
+					escaped += string(rune(b))
+				} else {
+					escaped += fmt.Sprintf(format, b)
+				}
+			}
+			return escaped
+		}
+	}
+	literals := []func(string) string{func(text string) string { return text }, inJSON, strconv.Quote, strconv.QuoteToASCII}
+	all := append([]func(string) string{url.QueryEscape, url.PathEscape, html.EscapeString, eachByte(`\x%02x`), eachByte(`\%03o`), eachByte(`%%%02x`)}, literals...)
+	rapid.Check(t, func(t *rapid.T) {
+		punctuation := rapid.StringOfN(rapid.RuneFrom([]rune(`"'\/+=&<> @:$é€`)), 1, 4, -1)
+		value := "zq1" + punctuation.Draw(t, "first") + "zq2" + punctuation.Draw(t, "second") + "zq3"
+		text := rapid.SampledFrom(literals).Draw(t, "outer")(rapid.SampledFrom(all).Draw(t, "inner")(value))
+		if got := NewHider([]Known{{Value: value}}, "").Own(text); strings.Contains(got, "zq") {
+			t.Fatalf("%s became %s", text, got)
+		}
+	})
+}
+
+func FuzzAHiderRemovesADistinctiveSecret(f *testing.F) {
+	f.Add("a\\\"é\xff", "saw ")
+	f.Fuzz(func(t *testing.T, rest, before string) {
+		value := "Zq9Zq8Zq7" + rest
+		if got := NewHider([]Known{{Before: "DB_PW", Value: value}}, "").Quoted(before + value); !HasReference(value) && strings.Contains(got, value) && !strings.Contains(before, "Zq9") {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestATokenIsKnownByItsIssuersPrefix(t *testing.T) {
+	tail := "zq9" + strings.Repeat("A", 24)
+	for _, value := range []string{"ghp_" + tail, "sk_live_" + tail, "https://hooks.slack.com/services/T1/B2/" + tail, "eyJhbGciOiJI.eyJzdWIiOiIx." + tail} {
+		if got := hiderOf("UPSTREAM=" + value).Own(value); strings.Contains(got, "zq9") {
+			t.Errorf("%s became %s", value, got)
+		}
+	}
+	if h := hiderOf("QUEUE=sk-orders-waiting-for-payment"); !h.IsEmpty() {
+		t.Errorf("a name is taken for the secrets %q", h.distinctive)
 	}
 }
 

@@ -3,6 +3,7 @@ package secret
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"pestle/internal/textfile"
@@ -36,15 +37,41 @@ func isExistingPath(value string) bool {
 // AddFileAt is AddFile for the file at path.
 func (f *Finder) AddFileAt(path string) { f.AddFile(string(textfile.Decode(readSmall(path)))) }
 
-// AddNamedFile adds the content of the file that a variable such as DB_PASSWORD_FILE names. A
-// relative path starts at dir.
-func (f *Finder) AddNamedFile(name, path, dir string) {
-	if secret, isFile := strings.CutSuffix(name, "_FILE"); isFile && isName(secret) {
-		if !filepath.IsAbs(path) {
-			path = filepath.Join(dir, path)
-		}
+var (
+	fileSuffix = regexp.MustCompile(`(?i)[_-]?(file|path)$`)
+	// settingsFile matches the name of a file with settings, and usualFile that of one which a program loads by itself.
+	settingsFile = regexp.MustCompile(`(?i)\.env\b|\.(ya?ml|json|toml|ini|conf|cfg|properties)$`)
+	usualFile    = regexp.MustCompile(`(?i)\.env\b|^(config|settings|appsettings|application|secrets?|credentials)\b`)
+)
+
+// SearchNamedFile searches the file that a variable or a flag names, if there is one. The file of
+// DB_PASSWORD_FILE or --token-file is a secret as a whole. A relative path starts at dir.
+func (f *Finder) SearchNamedFile(name, path, dir string) {
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(dir, path)
+	}
+	switch stem := fileSuffix.ReplaceAllString(name, ""); {
+	case settingsFile.MatchString(filepath.Base(path)):
+		f.searchSettings(string(textfile.Decode(readSmall(path))))
+	case stem != name && isName(stem):
 		f.AddFileAt(path)
 	}
+}
+
+// SearchUsualFiles searches the files of a directory that a program may load by itself, such as
+// .env and config.yaml.
+func (f *Finder) SearchUsualFiles(dir string) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		if usualFile.MatchString(entry.Name()) {
+			f.SearchNamedFile("", entry.Name(), dir)
+		}
+	}
+}
+
+func (f *Finder) searchSettings(text string) {
+	f.SearchFile(text)
+	f.SearchData(comment.ReplaceAllString(text, ""))
 }
 
 // SearchEnvFiles searches the env files of a directory, which a service may load by itself.

@@ -15,7 +15,7 @@ var (
 
 // These patterns apply to a name whose words are joined by underscores.
 var (
-	furtherSecretName = regexp.MustCompile(`(?i)(^|_)(PW|PSK|PEPPER|PASSCODE|SECRETS|JAAS_CONFIG)$|_KEY(_BASE)?$|` +
+	furtherSecretName = regexp.MustCompile(`(?i)(^|_)(PW|PSK|PEPPER|PASSCODE|SECRETS|JAAS_CONFIG|CREDS|JWT)$|_KEY(_BASE)?$|` +
 		`(ACCESS|SECRET|PRIVATE|ENCRYPTION|SIGNING|MASTER)KEY$|(ENCRYPTION|SIGNING|PRIVATE|API)_KEYS$|(_PW|_PASS|_PWD|_KEY)_?\d+$|` +
 		`_(PW|PASS|PWD)_|(ENCRYPTION|SIGNING|PRIVATE|MASTER)_?KEY_|DBPW$`)
 	furtherPlainName = regexp.MustCompile(`(?i)(^|_)(IDEMPOTENCY|IDEMPOTENT|DEDUP|DEDUPE|DEDUPLICATION|MESSAGE|RECORD|ORDER|ORDERING|SORT|SHARD|SHARDING|` +

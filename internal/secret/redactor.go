@@ -8,7 +8,7 @@ import (
 
 var (
 	// mayHoldSecret lists parts of all the patterns, to skip most lines quickly.
-	mayHoldSecret = strings.Fields("pass pw psk auth secret token cookie credential key salt pepper jaas user_ bearer :// " + TokenPrefix)
+	mayHoldSecret = strings.Fields("pass pw psk auth secret token cookie cred jwt key salt pepper jaas user_ bearer :// " + TokenPrefix)
 
 	// urlToken matches a lone name in a URL, if it is long or if the scheme makes it a token.
 	urlToken   = regexp.MustCompile(`\b((?:nats|tls|wss?|https?|rediss?)://)([^\s/@:"]+)@|(://)(\w{12,})@`)
@@ -57,7 +57,7 @@ func hideByForm(text string) string {
 		if mentionsWord(line) {
 			line = hideMarked(line, func(Known) {})
 			line = urlToken.ReplaceAllStringFunc(line, hideToken)
-			line = HideTokens(urlPassword.ReplaceAllStringFunc(line, hidePassword))
+			line = Hide(line)
 		}
 		out.WriteString(line)
 	}
@@ -69,11 +69,4 @@ func hideToken(url string) string {
 		return url
 	}
 	return urlToken.ReplaceAllString(url, "${1}${3}"+Hidden+"@")
-}
-
-func hidePassword(url string) string {
-	if HasReference(url) {
-		return url
-	}
-	return Hide(url)
 }

@@ -51,25 +51,28 @@ type Sealer struct {
 	// Values has the secrets to which the sealed settings refer, by name.
 	Values map[string]string
 
-	secrets []Known
-	hider   *Hider
+	secrets  []Known
+	hider    *Hider
+	reserved []string
 }
 
 // NewSealer returns a Sealer. Its arguments are those of NewHider.
 func NewSealer(secrets []Known, public string) *Sealer {
+	// A placeholder stays in the plan, whose checks look for it.
+	secrets = slices.DeleteFunc(slices.Clone(secrets), func(k Known) bool { return placeholder.MatchString(k.Value) })
 	return &Sealer{Values: map[string]string{}, secrets: secrets, hider: NewHider(secrets, public)}
 }
+
+// Reserve keeps the names to which text refers from being given to other values.
+func (s *Sealer) Reserve(text string) { s.reserved = append(s.reserved, References(text)...) }
 
 // Seal returns the text at a place without its secrets. A variable that has a secret is replaced
 // as a whole, so that the reference has the variable's name.
 func (s *Sealer) Seal(at Place, text string) string {
-	if s.hider.IsEmpty() {
-		return text
-	}
 	mark := cmp.Or(at.Key, at.Previous) + " "
 	var found []span
 	for _, place := range s.hider.find(mark+text, isInPath) {
-		if place.start >= len(mark) && !placeholder.MatchString((mark + text)[place.start:place.end]) {
+		if place.start >= len(mark) {
 			found = append(found, span{place.start - len(mark), place.end - len(mark)})
 		}
 	}
@@ -97,7 +100,7 @@ func (s *Sealer) nameOf(at Place, value string) string {
 func (s *Sealer) refer(name, value string) string {
 	base := cmp.Or(strings.Trim(notInName.ReplaceAllString(name, "_"), "_"), "SECRET")
 	name = base
-	for n := 2; s.Values[name] != "" && s.Values[name] != value; n++ {
+	for n := 2; s.Values[name] != value && (s.Values[name] != "" || slices.Contains(s.reserved, name)); n++ {
 		name = fmt.Sprintf("%s_%d", base, n)
 	}
 	s.Values[name] = value

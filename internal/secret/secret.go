@@ -34,5 +34,10 @@ func HideTokens(text string) string { return tokenForm.ReplaceAllLiteralString(t
 
 // Hide is like HideTokens, and also replaces the password of every URL in text.
 func Hide(text string) string {
-	return urlPassword.ReplaceAllString(HideTokens(text), "${1}xxxxx@")
+	return urlPassword.ReplaceAllStringFunc(HideTokens(text), func(login string) string {
+		if HasReference(login) {
+			return login
+		}
+		return urlPassword.ReplaceAllString(login, "${1}xxxxx@")
+	})
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"pestle/checker"
+	"pestle/internal/secret"
 	"pestle/internal/setup"
 	"pestle/scenarios"
 	"pestle/systems"
@@ -116,7 +117,7 @@ func (o Options) connect(ctx context.Context, config workload.ClientConfig, repo
 		c, err = o.Connect(o.Plan.Workload.Client, config, report)
 	}
 	if status, broken := external.StatusOf(err); broken {
-		err = errors.Join(err, status.Write(o.Dir, o.Name))
+		err = errors.Join(err, o.writeStatus(status))
 	}
 	return c, err
 }
@@ -124,7 +125,7 @@ func (o Options) connect(ctx context.Context, config workload.ClientConfig, repo
 // superviseProgram calls work, which uses the program, and stops the program afterwards. It
 // records the program's version and any protocol error for the harness.
 func (o Options) superviseProgram(program *external.Client, work func() error) error {
-	err := program.Status().Write(o.Dir, o.Name)
+	err := o.writeStatus(program.Status())
 	if err == nil {
 		err = work()
 	}
@@ -132,5 +133,12 @@ func (o Options) superviseProgram(program *external.Client, work func() error) e
 	if broken == nil {
 		return err
 	}
-	return errors.Join(cmp.Or(err, broken), program.Status().Write(o.Dir, o.Name))
+	return errors.Join(cmp.Or(err, broken), o.writeStatus(program.Status()))
+}
+
+// writeStatus stores a status without the secrets in its command and in the lines that it quotes.
+func (o Options) writeStatus(status external.Status) error {
+	hider := o.Plan.Hider()
+	status = secret.Rewrite(status, func(_ secret.Place, text string) string { return hider.Quoted(text) })
+	return status.Write(o.Dir, o.Name)
 }

@@ -217,7 +217,7 @@ func (p *packer) addPlan(Options) error {
 	}
 	p.add(rundir.PlanName, data)
 	if names := secret.References(string(data)); len(names) > 0 {
-		p.omit("The values of the plan's secrets are left out. Set %s in the environment before you reproduce the run.", strings.Join(names, " and "))
+		p.omit("The values of the plan's secrets are left out. To reproduce the run, set these variables: %s.", strings.Join(names, ", "))
 	}
 	return nil
 }
