@@ -16,6 +16,7 @@ import (
 	"pestle/reports"
 	"pestle/reports/evidence"
 	"pestle/scenarios"
+	"pestle/services/check"
 	"pestle/systems"
 	"pestle/systems/catalog"
 )
@@ -140,7 +141,10 @@ func unusedBroker(plan scenarios.Plan, a *reports.Application) []string {
 }
 
 func namesCrashLoop(verdict checker.Verdict) bool {
-	violated := func(p checker.Property) bool { return slices.ContainsFunc(p.Violations, checker.Violation.IsCrashLoop) }
-	tolerated := func(t checker.Tolerated) bool { return t.Class == string(appnote.BadInput) && t.Example.IsCrashLoop() }
+	isLoop := func(v checker.Violation) bool { return check.IsCrashLoop(check.Violation(v)) }
+	violated := func(p checker.Property) bool { return slices.ContainsFunc(p.Violations, isLoop) }
+	tolerated := func(t checker.Tolerated) bool {
+		return t.Class == string(appnote.BadInput) && check.IsCrashLoop(t.Example)
+	}
 	return slices.ContainsFunc(verdict.Properties, violated) || slices.ContainsFunc(verdict.Tolerated, tolerated)
 }

@@ -3,6 +3,8 @@ package checker
 import (
 	"slices"
 	"testing"
+
+	"pestle/services/check"
 )
 
 func TestAPromiseWithoutEvidenceIsNotKept(t *testing.T) {
@@ -19,13 +21,13 @@ func TestAPromiseWithoutEvidenceIsNotKept(t *testing.T) {
 		want  outcome
 	}{
 		"full evidence":                   {nil, outcome{status: Pass}},
-		"a wait that was cut":             {cut, outcome{Inconclusive, GapLongWaits, true}},
+		"a wait that was cut":             {cut, outcome{Inconclusive, check.GapLongWaits, true}},
 		"the same without a promise":      {slices.Concat(cut, promised("silent-peer", "no-loss")), outcome{status: Pass}},
-		"the same with a loss":            {slices.Concat(cut, lostInCrash), outcome{Fail, GapLongWaits, false}},
-		"no check of the recovery":        {silence, outcome{Inconclusive, GapUnproven, true}},
-		"hidden repeats":                  {slices.Concat(hidden, promised("crash", "no-repeat")), outcome{Inconclusive, GapRepeatsHidden, true}},
+		"the same with a loss":            {slices.Concat(cut, lostInCrash), outcome{Fail, check.GapLongWaits, false}},
+		"no check of the recovery":        {silence, outcome{Inconclusive, check.GapUnproven, true}},
+		"hidden repeats":                  {slices.Concat(hidden, promised("crash", "no-repeat")), outcome{Inconclusive, check.GapRepeatsHidden, true}},
 		"hidden repeats that are allowed": {hidden, outcome{status: Pass}},
-		"a place that cannot be read":     {slices.Concat(lostInCrash, []string{"+ 59999 h app-located id=producer-1-2 text=db pos=unread"}), outcome{Inconclusive, GapUnproven, false}},
+		"a place that cannot be read":     {slices.Concat(lostInCrash, []string{"+ 59999 h app-located id=producer-1-2 text=db pos=unread"}), outcome{Inconclusive, check.GapUnproven, false}},
 	} {
 		cfg := Config{Producers: []string{"producer-1"}, Recovery: 5e9, MsgTimeout: 3e9, Required: []string{NoLostEffects}, ProvePromises: true}
 		v := verdictOf(t, cfg, trialRun.edit(t, c.edits...).events(t))

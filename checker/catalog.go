@@ -24,7 +24,8 @@ type Entry struct {
 }
 
 // declaration is everything that a property publishes. Each property has its own file, named
-// after it, which holds its declaration and, unless an internal package has it, its check.
+// after it, which holds its declaration and, unless an internal package has it, its check. Those of a
+// service are in services/check.
 type declaration struct {
 	Entry
 	// The order of the causes is fixed: if two are equally frequent in a campaign, it decides
@@ -91,7 +92,7 @@ func (c *Checker) properties() []propertyRow {
 		{&c.directories.join.run, func() rawResult { return c.directories.join.result(c.directories.all) }, declareJoin()},
 		{&c.directories.truth.run, func() rawResult { return c.directories.truth.result(c.directories.all) }, declareDirectoryTruth()},
 		{&c.calls.run, c.calls.result, declareAdminCalls()},
-	}, c.applicationRows(), []propertyRow{
+	}, c.serviceRows(), []propertyRow{
 		{&c.values.run, c.values.result, declareLastValue()},
 		{&c.confirmed.run, c.confirmed.result, declareConfirmedFinish()},
 		{&c.isolation.run, c.isolation.result, declareTransactionIsolation()},

@@ -6,8 +6,8 @@ import (
 	"encoding/hex"
 	"slices"
 
-	"pestle/internal/appnote"
 	"pestle/internal/filepoint"
+	"pestle/services/check"
 )
 
 // Cause is one way in which a property can be violated. Only Text may change
@@ -28,12 +28,9 @@ func (c Cause) After(class string) Cause {
 	}
 	c.Fingerprint = HashCause(c.Property, c.Code+"\n"+class)
 	c.Aliases = nil
-	noun := appnote.Class(class).Noun()
-	switch {
-	case filepoint.IsClass(class):
+	noun := check.ClassNoun(class)
+	if filepoint.IsClass(class) {
 		noun = filepoint.ClassNoun(class)
-	case appnote.Class(class) == appnote.Crash: // The class also has the holds and races.
-		noun = "a crash or stall"
 	}
 	c.Text += ", after " + noun
 	return c
@@ -61,11 +58,8 @@ func (c Cause) splitOff() []Cause {
 
 // inEachClass returns the cause after each class of faults, if its violations can have one.
 func (c Cause) inEachClass() (list []Cause) {
-	if !slices.Contains([]string{NoLostEffects, NoRepeatedEffects, ApplicationProgress, ApplicationInvariant}, c.Property) {
-		return nil
-	}
-	for _, class := range appnote.Classes() {
-		list = append(list, c.After(string(class)))
+	for _, class := range check.ClassesOf(c.Property) {
+		list = append(list, c.After(class))
 	}
 	return list
 }

@@ -54,42 +54,43 @@ type Checker struct {
 	chaos           bool  // Whether the chaos phase, in which faults are injected, has started.
 	owedSince       int64 // Time since which the brokers have neither served nor been under a fault.
 
-	corruption  noDataCorruption
-	phantoms    noPhantomMessages
-	ordering    messageOrdering
-	loss        noDataLoss
-	producing   producerProgress
-	consuming   consumerProgress
-	guarantee   deliveryGuarantee
-	finality    ackFinality
-	drain       drain
-	flow        flowControl
-	notEarly    notEarly
-	positions   positionConsistency
-	ackOrder    ackPositionOrder
-	polling     pollMonotonic
-	committing  commitMonotonic
-	exclusive   exclusiveDelivery
-	isolation   transactionIsolation
-	destination wrongDestination
-	punctual    punctual
-	attempts    attemptsTruthful
-	admin       administration
-	refusals    refusals
-	memory      boundedMemory
-	storage     boundedStorage
-	recoveries  comesBack
-	invariants  invariants
-	side        sideTopics
-	directories directories
-	calls       adminCalls
-	application application
-	values      lastValue
-	topics      eachTopic
-	confirmed   confirmedFinish
-	claims      claims
-	fileFault   fileFault
-	hazards     hazards
+	corruption       noDataCorruption
+	phantoms         noPhantomMessages
+	ordering         messageOrdering
+	loss             noDataLoss
+	producing        producerProgress
+	consuming        consumerProgress
+	guarantee        deliveryGuarantee
+	finality         ackFinality
+	drain            drain
+	flow             flowControl
+	notEarly         notEarly
+	positions        positionConsistency
+	ackOrder         ackPositionOrder
+	polling          pollMonotonic
+	committing       commitMonotonic
+	exclusive        exclusiveDelivery
+	isolation        transactionIsolation
+	destination      wrongDestination
+	punctual         punctual
+	attempts         attemptsTruthful
+	admin            administration
+	refusals         refusals
+	memory           boundedMemory
+	storage          boundedStorage
+	recoveries       comesBack
+	invariants       invariants
+	side             sideTopics
+	directories      directories
+	calls            adminCalls
+	service          service
+	serviceDeadlines serviceDeadlines
+	values           lastValue
+	topics           eachTopic
+	confirmed        confirmedFinish
+	claims           claims
+	fileFault        fileFault
+	hazards          hazards
 }
 
 // New returns a checker for a run of the plan that cfg describes.
@@ -99,7 +100,7 @@ func New(cfg Config) *Checker {
 	c.early.byID = make(map[string][]int)
 	c.phantoms.early = &c.early
 	c.hazards = newHazards(c.run)
-	c.application.start(c.run)
+	c.startService()
 	c.topics.calls = &c.calls
 	c.refusals.recoveries = &c.recoveries
 	c.finality.slowFinishes = &c.guarantee.slowFinishes
@@ -177,7 +178,7 @@ func (c *Checker) checkEvent(e *history.Event) error {
 	if err := c.directories.observe(e); err != nil {
 		return err
 	}
-	if err := c.application.checks.Observe(e); err != nil {
+	if err := c.service.Observe(e); err != nil {
 		return err
 	}
 	if err := c.topics.observe(e); err != nil {
@@ -224,15 +225,11 @@ func (c *Checker) Verdict() Verdict {
 		v.Properties = append(v.Properties, newProperty(p.declaration, &c.cfg, j))
 		anomalies = append(anomalies, j.anomalies...)
 	}
-	classes := c.application.checks.Classes()
-	v.Classes = classResults(classes, anomalies)
-	v.Tolerated = tolerated(anomalies)
-	v.Undecided = undecided(anomalies)
 	v.Gaps = slices.Concat(c.run.faults.kindsWithoutEffect(c.cfg.BrokerFaultKinds, c.run.now), c.calls.failedCommands)
 	problems := c.runWideProblems(v.Gaps)
 	c.addHazards(&v)
 	withoutGaps, _ := overall(&c.cfg, v.Properties, v.Claims, problems)
-	markGaps(&v, classes, c.cfg.ProvePromises, withoutGaps == Fail)
+	c.addServiceTable(&v, anomalies, withoutGaps == Fail)
 	v.Status, v.Reason = overall(&c.cfg, v.Properties, v.Claims, problems)
 	v.OnlyGaps = v.Status != withoutGaps
 	return v

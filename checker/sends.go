@@ -165,7 +165,7 @@ func (c *Checker) acked(m *message, t *try) {
 	if !c.chaos {
 		c.acksBeforeChaos++
 	}
-	byApplication := c.application.checks.Declared() && len(c.cfg.Streams) == 0 // An API can accept inputs without its broker.
+	byApplication := c.service.Declared() && len(c.cfg.Streams) == 0 // An API can accept inputs without its broker.
 	c.run.recordActivity(t.at, &m.producer.scope)
 	if len(c.run.brokers) == 1 && !byApplication {
 		c.run.recordActivity(t.at, c.run.onBrokers.of(1))

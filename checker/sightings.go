@@ -73,7 +73,7 @@ func (c *Checker) sightInNote(from source, e *history.Event) *message {
 	}
 	// An adapter reports a body that it cannot decode with the counter 0. An application's topic
 	// may hold messages that Pestle did not send.
-	if from == fromRead && e.ID != "" && !strings.HasSuffix(e.ID, "-0") && !c.application.checks.Declared() && c.run.lostLines == 0 {
+	if from == fromRead && e.ID != "" && !strings.HasSuffix(e.ID, "-0") && !c.service.Declared() && c.run.lostLines == 0 {
 		c.phantoms.addUnless(c.run.onBrokers.any.since(c.run.origin, dataDamaged), c.phantoms.phantom(code, e))
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/form"
+	"pestle/services/check"
 )
 
 // This file gives the hint about an application's main violation. A hint states only what the run has
@@ -60,7 +61,7 @@ func (r Run) stallAdvice(v checker.Violation) string {
 		patience = "standard.recover_within" + r.Application.above(appnote.RecoveryWait)
 	}
 	switch {
-	case v.IsCrashLoop():
+	case check.IsCrashLoop(check.Violation(v)):
 		return "Restarts did not help. The log of each life is in logs/application-*.log."
 	case v.Code == "waits-on-silent-connection":
 		return "The work went on once the connection was reset. Give the call a timeout, or the socket a keepalive that is shorter than the default of two hours."

@@ -9,6 +9,7 @@ import (
 	"pestle/internal/format"
 	"pestle/internal/gap"
 	"pestle/reports/subject"
+	"pestle/services/check"
 )
 
 // This file says what qualifies an application's result, for the headline, the campaign and the gate.
@@ -74,10 +75,10 @@ func (r Run) UnprovenGaps(verdict checker.Verdict) (gaps []subject.Gap) {
 		switch c.Gap {
 		case "":
 			return
-		case checker.GapLongWaits:
+		case check.GapLongWaits:
 			g.Reason = strings.TrimSpace(g.Reason + " " + r.Application.unskipped())
 			g.Switch = "let the run skip time, or give the call a shorter timeout"
-		case checker.GapRepeatsHidden:
+		case check.GapRepeatsHidden:
 			g.Reason += " The listing of the effects cannot show a repeat."
 			g.Switch = "print one effect on each line"
 		default:

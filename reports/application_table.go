@@ -224,7 +224,7 @@ func (a *Application) ToleratedWarnings(verdict checker.Verdict) (list []string)
 		return nil
 	}
 	for _, t := range verdict.Tolerated {
-		promise, v := appnote.Promise(t.Promise), t.Example
+		promise, v := appnote.Promise(t.Promise), checker.Violation(t.Example)
 		if promise == appnote.NoRepeat {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/scenarios"
+	"pestle/services/check"
 	"pestle/workload"
 )
 
@@ -104,7 +105,7 @@ func TestDeadLetterWarningSaysHowToMakeItFail(t *testing.T) {
 		Classes: []checker.ClassResult{{Class: "crash", Promises: []string{"no-loss"}}},
 		Tolerated: []checker.Tolerated{
 			{Class: "crash", Promise: "no-repeat", Total: 1},
-			{Class: "crash", Promise: "no-dead-letter", Total: 2, Example: checker.Violation{Headline: "input a is set aside", Detail: "it is in a list"}},
+			{Class: "crash", Promise: "no-dead-letter", Total: 2, Example: check.Violation{Headline: "input a is set aside", Detail: "it is in a list"}},
 		},
 	}
 	const want = "Input a is set aside: it is in a list. There are 2 such cases. To make this fail the run: --set 'application.promises.crash=[no-loss,no-dead-letter]'"

@@ -7,6 +7,7 @@ import (
 	"pestle/checker"
 	"pestle/internal/gap"
 	"pestle/reports/subject"
+	"pestle/services/check"
 )
 
 // This file collects what a run did not test. Everything is a gap, from which verdict.json's older
@@ -64,7 +65,7 @@ func (a *Application) gaps() (gaps []subject.Gap) {
 		gaps = append(gaps, gap.New(gap.Partial, subject.StandardBudget, a.overBudget()).WithSwitch("run consecutive seeds, or "+largerBudget))
 	}
 	if a.Clock != nil && len(a.Clock.Cuts) > 0 {
-		gaps = append(gaps, gap.New(gap.Partial, checker.GapLongWaits, a.unskipped()))
+		gaps = append(gaps, gap.New(gap.Partial, check.GapLongWaits, a.unskipped()))
 	}
 	if a.missedJoin() {
 		gaps = append(gaps, gap.New(gap.Missed, "standard-joins", "A further instance could not start beside the others."))

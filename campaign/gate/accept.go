@@ -8,6 +8,7 @@ import (
 	"pestle/checker"
 	"pestle/reports"
 	"pestle/reports/subject"
+	"pestle/services/check"
 )
 
 // acceptGaps returns copies of the campaigns in which a run counts as passed if it lacks only evidence that
@@ -61,9 +62,9 @@ func lacksOnly(names []string, r *result.Record) bool {
 func markPassed(r *result.Record) {
 	r.Outcome = reports.Passed
 	r.NotPassed = maps.Clone(r.NotPassed)
-	for _, slug := range []string{checker.NoLostEffects, checker.NoRepeatedEffects, checker.ApplicationProgress, checker.ApplicationInvariant} {
-		if r.NotPassed[slug] == checker.Inconclusive {
-			delete(r.NotPassed, slug)
+	for _, p := range check.Properties() {
+		if p.ByClass && r.NotPassed[p.Slug] == checker.Inconclusive {
+			delete(r.NotPassed, p.Slug)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"pestle/checker"
 	"pestle/reports"
 	"pestle/reports/subject"
+	"pestle/services/check"
 )
 
 func natsPolicy(keys string) string {
@@ -27,8 +28,8 @@ func TestAnUnprovenPromiseBlocksUnlessItsGapIsAccepted(t *testing.T) {
 		{"seeds: 4, accept: [long-waits]", false, 3},
 	} {
 		campaign := natsCampaign(1, func(_ *subject.Subject, r []result.Record) {
-			r[0].Gaps = []subject.Gap{{Name: checker.GapLongWaits, Reason: "An outage was cut."}}
-			r[1].Gaps = []subject.Gap{{Name: checker.GapLongWaits, Reason: "A hang was cut.", Unproven: true}}
+			r[0].Gaps = []subject.Gap{{Name: check.GapLongWaits, Reason: "An outage was cut."}}
+			r[1].Gaps = []subject.Gap{{Name: check.GapLongWaits, Reason: "A hang was cut.", Unproven: true}}
 			r[1].Outcome, r[1].OnlyGaps = reports.Inconclusive, c.onlyGaps
 			r[1].NotPassed = map[string]checker.Status{checker.ApplicationProgress: checker.Inconclusive}
 		})

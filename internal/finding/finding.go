@@ -4,14 +4,21 @@ package finding
 
 import "fmt"
 
-// Violation has the fields of checker.Violation, which documents them. Either converts to the other.
+// Violation has the fields and the JSON keys of checker.Violation, which documents them. Either converts to the other.
 type Violation struct {
-	ID, Channel, Pos        string
-	T                       int64
-	Cause, Code, Detail     string
-	Trial, Headline, Effect string
-	Topic, Shared           string
-	FaultClass              string
+	ID         string `json:"id,omitempty"`
+	Channel    string `json:"channel,omitempty"`
+	Pos        string `json:"pos,omitempty"`
+	T          int64  `json:"t"`
+	Cause      string `json:"cause"`
+	Code       string `json:"code,omitempty"`
+	Detail     string `json:"detail"`
+	Trial      string `json:"trial,omitempty"`
+	Headline   string `json:"headline,omitempty"`
+	Effect     string `json:"effect,omitempty"`
+	Topic      string `json:"topic,omitempty"`
+	Shared     string `json:"shared,omitempty"`
+	FaultClass string `json:"fault_class,omitempty"`
 }
 
 // Event is a line of the history.

@@ -7,7 +7,6 @@ import (
 
 	"pestle/checker"
 	"pestle/history"
-	"pestle/internal/appnote"
 	"pestle/internal/format"
 	"pestle/services/app"
 )
@@ -66,22 +65,11 @@ func (f *Finding) withSuspicions(verdict checker.Verdict) *Finding {
 	latest := f
 	for _, u := range verdict.Undecided {
 		key := u.Promise + "@" + u.Class
-		if u.Promised && !latest.has(key) && !isBroken(verdict, u) {
+		if u.Promised && !latest.has(key) && !u.IsMoot(verdict.Classes) {
 			latest = &Finding{Fingerprint: key, Text: u.Text, Trial: u.Trial, Earlier: latest}
 		}
 	}
 	return latest
-}
-
-// isBroken reports whether the promise of a suspicion is already violated for its class.
-func isBroken(verdict checker.Verdict, u checker.Undecided) bool {
-	return slices.ContainsFunc(verdict.Classes, func(row checker.ClassResult) bool {
-		cell := row.NoLoss
-		if u.Promise == string(appnote.Recovery) {
-			cell = row.Recovery
-		}
-		return row.Class == u.Class && cell.Status == checker.CellViolated
-	})
 }
 
 // pickUpCertain adds the first violation of each property, in a run without standard faults. The summary

@@ -6,8 +6,8 @@ import (
 	"pestle/internal/appnote"
 )
 
-// ClassEvidence says what a run has shown about one class of faults, apart from the anomalies.
-type ClassEvidence struct {
+// classEvidence says what a run has shown about one class of faults, apart from the anomalies.
+type classEvidence struct {
 	Class    appnote.Class
 	Promises []string // all promises of the service for the class
 
@@ -26,15 +26,15 @@ type ClassEvidence struct {
 	InvariantGap     string // if it was ever breached, a clause that says why it is unknown after the class
 }
 
-// Classes returns the evidence for each class of faults, or nil without a service.
-func (c *Checks) Classes() (list []ClassEvidence) {
+// classes returns the evidence for each class of faults, or nil without a service.
+func (c *Checks) classes() (list []classEvidence) {
 	a := &c.app
 	if !a.declared {
 		return nil
 	}
 	order := a.timeOrder()
 	for _, class := range appnote.Classes() {
-		e := ClassEvidence{
+		e := classEvidence{
 			Class:            class,
 			Promises:         a.promises.of(class),
 			LeftOut:          a.trials.leftOut(class),

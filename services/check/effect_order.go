@@ -70,3 +70,20 @@ func (p *effectOrder) result(a *application) Result {
 	}
 	return p.run.effectsResult(a, j, "")
 }
+
+func declareEffectOrder() Property {
+	return Property{
+		Slug:       EffectOrder,
+		Statement:  "inputs with one key have their first effects in the order in which they were published, if the application promises that",
+		Needs:      "the same as no-lost-effects, and two inputs with one key must have effects",
+		Exemptions: "inputs whose sends overlapped are not compared; neither are effects in different partitions of an output topic, or those that the broker may have reordered on their way to Pestle",
+		Headline:   "Input {id} had its effect after a later input with the same key",
+		Causes: []Cause{
+			{CauseEffectOvertaken, "e8368f41", "effect came after that of a later input with the same key"},
+		},
+		Counters: []Counter{
+			{"pairs-checked", "pairs of inputs with one key checked", "pair of inputs with one key checked"},
+		},
+		result: func(a *application) Result { return a.order.result(a) },
+	}
+}

@@ -255,3 +255,21 @@ func quoteOutput(read appnote.InvariantRead) string {
 
 // quoteLine quotes a line of output, with a space in place of each tab between columns.
 func quoteLine(line string) string { return strconv.Quote(strings.ReplaceAll(line, "\t", " ")) }
+
+func declareApplicationInvariant() Property {
+	return Property{
+		Slug: ApplicationInvariant, ByClass: true,
+		Statement:  "the command application.invariant prints nothing once the application has had its time",
+		Needs:      "a run of the command that prints nothing after each standard fault, and at the end",
+		Exemptions: "output that ends within the wait for a missing effect; application.promises can let a class of faults break the invariant; while it is broken, no further fault is blamed",
+		Headline:   "The application's invariant is broken",
+		Causes: []Cause{
+			{CauseInvariantBroken, "6a47cda3", "invariant broken"},
+			{CauseInvariantNeverHeld, "04f9ca8e", "invariant broken before any fault"},
+		},
+		Counters: []Counter{
+			{"invariant-checks", "checks of the invariant", "check of the invariant"},
+		},
+		result: func(a *application) Result { return a.invariant.result(a) },
+	}
+}

@@ -209,3 +209,24 @@ func (p *noLostEffects) missing(a *application, in *input, b blame, seen absence
 	}
 	return p.run.explain(a, v, in, b, does, state, in.ackedAt+finding.NoticeLag)
 }
+
+func declareNoLostEffects() Property {
+	return Property{
+		Slug: NoLostEffects, ByClass: true,
+		Statement:  "every acked input of an application has its effect at the end of the run",
+		Needs:      "a fault must take effect, the application must have an effect, and the effects must be readable after the drain",
+		Exemptions: "application.promises can allow a loss for a class of faults, and by default allows dead letters; a missing effect makes the result inconclusive if the application is still working or has stopped, or if the brokers have held the input for less than two message timeouts",
+		Headline:   "Input {id} was accepted, but it has no effect",
+		Causes: []Cause{
+			{CauseNoEffect, "4363f891", "acked input never had an effect"},
+			{CauseEffectGone, "f9856845", "effect of an acked input disappeared from the store"},
+			{CauseStranded, "3d076fe5", "acked input stays in the broker, and no instance takes it"},
+			{CauseSetAside, "4798cd5a", "acked input ended in a dead-letter queue or a list of failed jobs"},
+			{CauseLostInStore, "b908dac8", "acked input was lost in a crash of a store, before any instance received it"},
+		},
+		Counters: []Counter{
+			{"inputs-with-effect", "acked inputs had their effect", "acked input had its effect"},
+		},
+		result: func(a *application) Result { return a.lost.result(a) },
+	}
+}

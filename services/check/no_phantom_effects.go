@@ -55,3 +55,21 @@ func (p *noPhantomEffects) result(a *application) Result {
 	}
 	return p.run.effectsResult(a, j, "")
 }
+
+func declareNoPhantomEffects() Property {
+	return Property{
+		Slug:       NoPhantomEffects,
+		Statement:  "every effect of an application belongs to an input that was sent and not refused",
+		Needs:      "the same as no-lost-effects",
+		Exemptions: "a malformed input may have an effect without an id",
+		Headline:   "The application had an effect without a valid input",
+		Causes: []Cause{
+			{CauseEffectWithoutInput, "6c6f55ea", "effect belongs to no input that was sent"},
+			{CauseEffectOfRefused, "a94ff075", "effect of an input that was refused or aborted"},
+		},
+		Counters: []Counter{
+			{"effects", "effects checked", "effect checked"},
+		},
+		result: func(a *application) Result { return a.phantoms.result(a) },
+	}
+}

@@ -101,3 +101,21 @@ func (p *noRepeatedEffects) repeated(a *application, in *input, t effectTally, b
 		in.id, phrase.Count(int(in.copies), "time", "times"), has, p.run.At(t.firstAt), p.run.At(t.againAt), t.againFrom)
 	return p.run.explain(a, v, in, b, "repeats the "+t.noun()+" of input "+in.id, "has its "+t.noun()+" again", max(t.firstAt+finding.NoticeLag, t.againAt))
 }
+
+func declareNoRepeatedEffects() Property {
+	return Property{
+		Slug: NoRepeatedEffects, ByClass: true,
+		Statement:  "no input has its effect twice, if the application promises that",
+		Needs:      "the same as no-lost-effects",
+		Exemptions: "application.promises can allow repeats for a class of faults; with once-per-copy, each send that may have been stored can have an effect, unless the producers are idempotent; in an output topic without positions, a broker's restart may repeat a message",
+		Headline:   "The application applied input {id} more than once",
+		Causes: []Cause{
+			{CauseEffectRepeated, "051c7e8b", "input had its effect more than once"},
+		},
+		Counters: []Counter{
+			{"inputs-checked", "inputs checked", "input checked"},
+			{"inputs-resent", "of them sent more than once", "of them sent more than once"},
+		},
+		result: func(a *application) Result { return a.repeated.result(a) },
+	}
+}

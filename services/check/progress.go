@@ -131,3 +131,26 @@ func (p *applicationProgress) finalStall(a *application) []stall {
 	}
 	return []stall{{Violation: p.asCrashLoop(v, exits, ""), workedAt: v.T}}
 }
+
+func declareApplicationProgress() Property {
+	return Property{
+		Slug: ApplicationProgress, IsLiveness: true, ByClass: true,
+		Statement:  "once faults have stopped, an application with waiting inputs has a new effect within the recovery bound, each instance works again without a restart, and a malformed input does not come back for ever",
+		Needs:      "the application must have an effect after a fault, in a quiet window (fault-free period) or in a check of its recovery",
+		Exemptions: "application.promises can allow a stall for a class of faults; the bound grows by twice the time that the application took to its first effect if an instance was just restarted, and by the time for which an instance waited for CPU",
+		Headline:   "The application stopped working although no fault was active",
+		Causes: []Cause{
+			{CauseNoEffectInWindow, "7fb4797b", "no new effect within the recovery bound while no fault was active"},
+			{CauseStoppedWorking, "f0cc505b", "application had no more effects although inputs were waiting"},
+			{CauseInstanceStopped, "be0517d9", "one instance stopped working while others went on"},
+			{CauseHung, "61f1bb4d", "application waited on a silent connection until it was reset"},
+			{CauseNeedsInputs, "ac089c85", "application took up interrupted work only when further inputs came"},
+			{CauseNeverGivenUp, "f7bf8ceb", "application kept retrying a malformed input without a limit"},
+		},
+		Counters: []Counter{
+			{"quiet-windows", "quiet windows with effects after a fault", "quiet window with effects after a fault"},
+			{"recoveries", "recoveries from a fault", "recovery from a fault"},
+		},
+		result: func(a *application) Result { return a.progress.result(a) },
+	}
+}

@@ -133,8 +133,11 @@ func (p *applicationProgress) crashLoop(from, to int64) (most []exit) {
 	return most
 }
 
-// InCrashLoop is a part of the headline of each violation about a crash loop.
-const InCrashLoop = " is in a crash loop"
+// IsCrashLoop reports whether a violation is about a process that keeps exiting.
+func IsCrashLoop(v finding.Violation) bool { return strings.Contains(v.Headline, inCrashLoop) }
+
+// inCrashLoop is a part of the headline of each violation about a crash loop.
+const inCrashLoop = " is in a crash loop"
 
 // asCrashLoop returns a violation reworded as the crash loop with the given exits, if there are any.
 func (p *applicationProgress) asCrashLoop(v finding.Violation, exits []exit, after string) finding.Violation {
@@ -142,7 +145,7 @@ func (p *applicationProgress) asCrashLoop(v finding.Violation, exits []exit, aft
 		return v
 	}
 	last := exits[len(exits)-1]
-	v.Headline = "the process " + last.Instance + InCrashLoop + after
+	v.Headline = "the process " + last.Instance + inCrashLoop + after
 	v.Detail = fmt.Sprintf("%s exited %d times from %s to %s, and no new input had an effect; its last exit: %s", last.Instance, len(exits), p.run.At(exits[0].at), p.run.At(last.at), last.How)
 	return v
 }

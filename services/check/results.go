@@ -18,6 +18,9 @@ type Result struct {
 	Anomalies   []Anomaly
 }
 
+// Violation is one proven failure of a property.
+type Violation = finding.Violation
+
 // Findings are the violations and the excused obligations of one property.
 type Findings struct {
 	Violations []finding.Violation

@@ -11,7 +11,9 @@ import (
 	"testing"
 
 	"pestle/campaign/result"
+	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/finding"
 	"pestle/internal/form/formtest"
 	"pestle/reports"
 	"pestle/scenarios"
@@ -48,6 +50,14 @@ func (p *fieldsPage) writeFile(name string, typ reflect.Type) {
 // only names their Go types.
 var copiesOfSettings = []string{"plan: target.", "plan: workload."}
 
+// documentedAs returns the type whose comments describe the keys of an object.
+func documentedAs(object reflect.Type) reflect.Type {
+	if object == reflect.TypeFor[finding.Violation]() {
+		return reflect.TypeFor[checker.Violation]()
+	}
+	return object
+}
+
 // writeObject writes the table of a struct, and then those of the structs that first occur in
 // it. Their headings start with prefix.
 func (p *fieldsPage) writeObject(prefix string, typ reflect.Type) {
@@ -59,6 +69,7 @@ func (p *fieldsPage) writeObject(prefix string, typ reflect.Type) {
 			continue
 		}
 		value := describeValue(field.Type, func(object reflect.Type) string {
+			object = documentedAs(object)
 			if p.titles[object] == "" && slices.Contains(copiesOfSettings, prefix) {
 				return "`" + strings.TrimPrefix(object.PkgPath(), "pestle/") + "." + object.Name() + "`"
 			}

@@ -1,10 +1,10 @@
-package checker
+package check
 
 import (
 	"slices"
 
 	"pestle/internal/appnote"
-	"pestle/services/check"
+	"pestle/internal/finding"
 )
 
 // This file builds the table of an application's verdict: what became of each promise under each class of faults.
@@ -45,15 +45,27 @@ type ClassResult struct {
 
 // Tolerated sums up the violations of one promise that an application does not make for a class.
 type Tolerated struct {
-	Class   string    `json:"class,omitempty"`  // the class of faults; empty if no fault was near
-	Promise string    `json:"promise"`          // one of no-loss, no-repeat, recovery, no-dead-letter and invariant
-	Total   int64     `json:"total"`            // number of violations
-	Trials  []string  `json:"trials,omitempty"` // names of the standard faults that caused them
-	Example Violation `json:"example"`
+	Class   string            `json:"class,omitempty"`  // the class of faults; empty if no fault was near
+	Promise string            `json:"promise"`          // one of no-loss, no-repeat, recovery, no-dead-letter and invariant
+	Total   int64             `json:"total"`            // number of violations
+	Trials  []string          `json:"trials,omitempty"` // names of the standard faults that caused them
+	Example finding.Violation `json:"example"`
+}
+
+// Table is a service's part of a verdict. It has the fields of checker.Verdict, which documents them.
+type Table struct {
+	Classes   []ClassResult
+	Tolerated []Tolerated
+	Undecided []Undecided
+}
+
+// Table returns the table after the anomalies of all properties. It is empty without a service.
+func (c *Checks) Table(anomalies []Anomaly) Table {
+	return Table{classResults(c.classes(), anomalies), tolerated(anomalies), undecided(anomalies)}
 }
 
 // classResults returns the table of an application's verdict, or nil without an application.
-func classResults(classes []check.ClassEvidence, anomalies []check.Anomaly) (table []ClassResult) {
+func classResults(classes []classEvidence, anomalies []Anomaly) (table []ClassResult) {
 	for _, e := range classes {
 		cell := func(promise appnote.Promise, conclusive bool) Cell {
 			c := Cell{Status: CellHeld, Promised: slices.Contains(e.Promises, string(promise)), Faults: e.Faults, LeftOut: e.LeftOut}
@@ -92,7 +104,7 @@ func classResults(classes []check.ClassEvidence, anomalies []check.Anomaly) (tab
 }
 
 // with returns the cell after the anomalies that concern it.
-func (c Cell) with(anomalies []check.Anomaly, class appnote.Class, promise appnote.Promise) Cell {
+func (c Cell) with(anomalies []Anomaly, class appnote.Class, promise appnote.Promise) Cell {
 	for _, x := range anomalies {
 		suspected := x.Class == class || slices.Contains(x.OtherClasses, class)
 		switch {
@@ -112,7 +124,7 @@ func (c Cell) with(anomalies []check.Anomaly, class appnote.Class, promise appno
 }
 
 // tolerated sums up the anomalies that were not promised, by class and promise.
-func tolerated(anomalies []check.Anomaly) (list []Tolerated) {
+func tolerated(anomalies []Anomaly) (list []Tolerated) {
 	for _, x := range anomalies {
 		if x.Promised || x.Uncertain {
 			continue
@@ -120,7 +132,7 @@ func tolerated(anomalies []check.Anomaly) (list []Tolerated) {
 		i := slices.IndexFunc(list, func(t Tolerated) bool { return t.Class == string(x.Class) && t.Promise == string(x.Promise) })
 		if i < 0 {
 			i = len(list)
-			example := Violation(x.Violation)
+			example := x.Violation
 			example.Cause = describe(example.Code)
 			list = append(list, Tolerated{Class: string(x.Class), Promise: string(x.Promise), Example: example})
 		}

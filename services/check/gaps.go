@@ -1,10 +1,7 @@
-package checker
+package check
 
 import (
-	"slices"
 	"strings"
-
-	"pestle/services/check"
 )
 
 // This file keeps a run from passing if one of its application's promises lacks evidence.
@@ -16,27 +13,25 @@ const (
 	GapUnproven      = "unproven-promise"
 )
 
-// markGaps names the gap of each promised cell that is inconclusive, and makes its property inconclusive
-// too. Unless all is set, only a hidden repeat counts. In a failed run, a cell without a known reason is
+// Unproven says why a property cannot pass.
+type Unproven struct{ Property, Why string }
+
+// MarkGaps names the gap of each promised cell that is inconclusive, and returns those cells'
+// properties. Unless all is set, only a hidden repeat counts. In a failed run, a cell without a known reason is
 // left alone, because the violation may be that reason. The invariant's cells always count, or a waiver for
 // one breach would cover the faults that it has hidden.
-func markGaps(v *Verdict, classes []check.ClassEvidence, all, failed bool) {
-	mark := func(c *Cell, class check.ClassEvidence, slug string) {
+func (c *Checks) MarkGaps(rows []ClassResult, all, failed bool) (list []Unproven) {
+	mark := func(cell *Cell, class classEvidence, slug string) {
 		gap, why := gapOf(class, slug)
 		applies := gap == GapRepeatsHidden || slug == ApplicationInvariant || all && (gap != GapUnproven || !failed)
-		if !c.Promised || c.Status != CellInconclusive || !applies {
+		if !cell.Promised || cell.Status != CellInconclusive || !applies {
 			return
 		}
-		c.Gap = gap
-		p := &v.Properties[slices.IndexFunc(v.Properties, func(p Property) bool { return p.Slug == slug })]
-		if p.Status == Pass {
-			p.Status, p.Reason = Inconclusive, why
-		}
-		p.Required = p.Status != NotApplicable
+		cell.Gap = gap
+		list = append(list, Unproven{slug, why})
 	}
-	for i := range v.Classes {
-		row := &v.Classes[i]
-		class := classes[i]
+	for i, class := range c.classes() {
+		row := &rows[i]
 		mark(&row.NoLoss, class, NoLostEffects)
 		mark(&row.NoRepeat, class, NoRepeatedEffects)
 		mark(&row.Recovery, class, ApplicationProgress)
@@ -44,10 +39,11 @@ func markGaps(v *Verdict, classes []check.ClassEvidence, all, failed bool) {
 			mark(row.Invariant, class, ApplicationInvariant)
 		}
 	}
+	return list
 }
 
 // gapOf returns the gap that leaves a property open for a class, and a clause about it.
-func gapOf(e check.ClassEvidence, slug string) (gap, why string) {
+func gapOf(e classEvidence, slug string) (gap, why string) {
 	switch {
 	case slug == NoRepeatedEffects && e.RepeatsHidden != "":
 		return GapRepeatsHidden, strings.TrimSuffix(e.RepeatsHidden, ".")

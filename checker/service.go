@@ -2,21 +2,59 @@ package checker
 
 import (
 	"slices"
-	"strings"
 
+	"pestle/history"
 	"pestle/internal/finding"
 	"pestle/services/check"
 )
 
-// This file connects the checks of a service to the properties and the excuses.
+// This file is the boundary between the checker and the test of a service.
 
-// application holds those checks and the state of their deadlines.
-type application struct {
-	checks    *check.Checks
-	deadlines serviceDeadlines
+// The names (slugs) of the properties of a service.
+const (
+	NoLostEffects        = check.NoLostEffects
+	NoRepeatedEffects    = check.NoRepeatedEffects
+	NoPhantomEffects     = check.NoPhantomEffects
+	EffectOrder          = check.EffectOrder
+	ApplicationProgress  = check.ApplicationProgress
+	ApplicationInvariant = check.ApplicationInvariant
+)
+
+// The parts of a Verdict about a service.
+type (
+	// ClassResult says what an application has survived of one class of faults.
+	ClassResult = check.ClassResult
+	// Cell is the result of one promise under one class of faults.
+	Cell = check.Cell
+	// CellStatus says what became of that promise.
+	CellStatus = check.CellStatus
+	// Tolerated sums up the violations of one promise that an application does not make for a class.
+	Tolerated = check.Tolerated
+	// Undecided is a fault after which an application may have broken a promise.
+	Undecided = check.Undecided
+)
+
+// Values of a CellStatus.
+const (
+	CellHeld         = check.CellHeld
+	CellViolated     = check.CellViolated
+	CellNotPromised  = check.CellNotPromised
+	CellNotTested    = check.CellNotTested
+	CellInconclusive = check.CellInconclusive
+)
+
+// service is all that the checker knows of the checks of a service. They ask it through check.Run and check.Deadlines.
+type service interface {
+	Observe(e *history.Event) error
+	Declared() bool
+	Startup() int64
+	Result(check.Property) check.Result
+	Table([]check.Anomaly) check.Table
+	MarkGaps(rows []check.ClassResult, all, failed bool) []check.Unproven
 }
 
-func (a *application) start(r *run) {
+func (c *Checker) startService() {
+	r := c.run
 	cfg := check.Config{
 		Recovery:            r.cfg.Recovery,
 		MsgTimeout:          r.cfg.MsgTimeout,
@@ -34,26 +72,34 @@ func (a *application) start(r *run) {
 			StaleDelivery:  finding.Excuse(staleDelivery),
 		},
 	}
-	a.deadlines.run = r
-	a.checks = check.New(cfg, serviceRun{r}, &a.deadlines)
+	c.serviceDeadlines.run = r
+	c.service = check.New(cfg, serviceRun{r}, &c.serviceDeadlines)
 }
 
-// applicationRows returns the properties of a service.
-func (c *Checker) applicationRows() []propertyRow {
-	row := func(result func(*check.Checks) check.Result, d declaration) propertyRow {
-		return propertyRow{&c.run, func() rawResult { return c.applicationResult(result(c.application.checks)) }, d}
+// serviceRows returns the properties of a service.
+func (c *Checker) serviceRows() (rows []propertyRow) {
+	for _, p := range check.Properties() {
+		rows = append(rows, propertyRow{&c.run, func() rawResult { return c.serviceResult(p) }, declareOfService(p)})
 	}
-	return []propertyRow{
-		row((*check.Checks).LostEffects, declareNoLostEffects()),
-		row((*check.Checks).RepeatedEffects, declareNoRepeatedEffects()),
-		row((*check.Checks).PhantomEffects, declareNoPhantomEffects()),
-		row((*check.Checks).EffectOrder, declareEffectOrder()),
-		{&c.run, c.applicationProgress, declareApplicationProgress()},
-		row((*check.Checks).Invariant, declareApplicationInvariant()),
-	}
+	return rows
 }
 
-func (c *Checker) applicationResult(r check.Result) rawResult {
+func declareOfService(p check.Property) declaration {
+	d := declaration{Entry: Entry{Slug: p.Slug, Class: Safety, Statement: p.Statement, Needs: p.Needs, Exemptions: p.Exemptions, Headline: p.Headline}}
+	if p.IsLiveness {
+		d.Class = Liveness
+	}
+	for _, c := range p.Causes {
+		d.causes = append(d.causes, Cause{Property: p.Slug, Code: c.Code, Fingerprint: c.Fingerprint, Text: c.Text})
+	}
+	for _, c := range p.Counters {
+		d.counters = append(d.counters, Counter{p.Slug, c.Code, c.Label, c.Singular})
+	}
+	return d
+}
+
+func (c *Checker) serviceResult(p check.Property) rawResult {
+	r := c.service.Result(p)
 	j := rawResult{exposure: r.Exposure, checked: r.Checked, missing: r.Missing, uncheckable: r.Uncheckable, anomalies: r.Anomalies}
 	j.findings.doubt = r.Doubt
 	for _, v := range r.Violations {
@@ -62,27 +108,38 @@ func (c *Checker) applicationResult(r check.Result) rawResult {
 	for _, by := range r.Excused {
 		j.findings.excuse(excuseCause(by))
 	}
-	if !c.application.checks.Declared() {
+	if !c.service.Declared() {
 		c.run.markUncheckable(&j, "the plan has no application")
 	}
-	return j
-}
-
-// applicationProgress returns the result of application-progress, with its bounds and their extensions.
-func (c *Checker) applicationProgress() rawResult {
-	checks := c.application.checks
-	j := c.applicationResult(checks.Progress())
-	judged := c.run.conclude(&c.application.deadlines.found)
-	j.findings.extended = judged.extended
-	j.findings.longestExtension = judged.longestExtension
-	if checks.Declared() {
-		j.bounds = Bounds{boundRecovery: c.cfg.Recovery, boundSlowStart: finding.RestartAllowance(checks.Startup())}
+	if p.IsLiveness {
+		c.addServiceBounds(&j)
 	}
 	return j
 }
 
-// IsCrashLoop reports whether the violation is about a process of an application that keeps exiting.
-func (v Violation) IsCrashLoop() bool { return strings.Contains(v.Headline, check.InCrashLoop) }
+// addServiceBounds adds the bounds of the service's deadlines, and their extensions.
+func (c *Checker) addServiceBounds(j *rawResult) {
+	judged := c.run.conclude(&c.serviceDeadlines.found)
+	j.findings.extended = judged.extended
+	j.findings.longestExtension = judged.longestExtension
+	if c.service.Declared() {
+		j.bounds = Bounds{boundRecovery: c.cfg.Recovery, boundSlowStart: finding.RestartAllowance(c.service.Startup())}
+	}
+}
+
+// addServiceTable adds what a service has survived to a verdict that has its properties. A promise without
+// evidence makes its property inconclusive.
+func (c *Checker) addServiceTable(v *Verdict, anomalies []check.Anomaly, failed bool) {
+	table := c.service.Table(anomalies)
+	v.Classes, v.Tolerated, v.Undecided = table.Classes, table.Tolerated, table.Undecided
+	for _, u := range c.service.MarkGaps(v.Classes, c.cfg.ProvePromises, failed) {
+		p := &v.Properties[slices.IndexFunc(v.Properties, func(p Property) bool { return p.Slug == u.Property })]
+		if p.Status == Pass {
+			p.Status, p.Reason = Inconclusive, u.Why
+		}
+		p.Required = p.Status != NotApplicable
+	}
+}
 
 // serviceRun implements check.Run.
 type serviceRun struct{ run *run }

@@ -1,9 +1,9 @@
-package checker
+package check
 
 import (
 	"slices"
 
-	"pestle/services/check"
+	"pestle/internal/appnote"
 )
 
 // This file lists the suspicions that a run has neither confirmed nor cleared.
@@ -18,7 +18,7 @@ type Undecided struct {
 }
 
 // undecided returns the first suspicion for each fault and promise.
-func undecided(anomalies []check.Anomaly) (list []Undecided) {
+func undecided(anomalies []Anomaly) (list []Undecided) {
 	for _, x := range anomalies {
 		u := Undecided{Trial: x.Trial, Class: string(x.Class), Promise: string(x.Promise), Promised: x.Promised, Text: x.Seen}
 		isAlike := func(o Undecided) bool { return o.Trial == u.Trial && o.Class == u.Class && o.Promise == u.Promise }
@@ -27,4 +27,15 @@ func undecided(anomalies []check.Anomaly) (list []Undecided) {
 		}
 	}
 	return list
+}
+
+// IsMoot reports whether the promise of the suspicion is already violated for its class.
+func (u Undecided) IsMoot(classes []ClassResult) bool {
+	return slices.ContainsFunc(classes, func(row ClassResult) bool {
+		cell := row.NoLoss
+		if u.Promise == string(appnote.Recovery) {
+			cell = row.Recovery
+		}
+		return row.Class == u.Class && cell.Status == CellViolated
+	})
 }
