@@ -16,6 +16,7 @@ import (
 	"pestle/faults"
 	"pestle/faults/agent"
 	"pestle/faults/control"
+	"pestle/faults/disk/powerloss"
 	"pestle/history/stream"
 	"pestle/internal/rundir"
 	"pestle/run/driver"
@@ -285,7 +286,7 @@ func (g *podGroup) reinject(ctx context.Context, p *pod) error {
 // its disk.
 func (p *pod) loseUnsynced(ctx context.Context, seed uint64) (string, error) {
 	p.activeFaults.losePower()
-	var loss control.Loss
+	var loss powerloss.Loss
 	err := reach(ctx, p.process.isDown, func() error {
 		var err error
 		loss, err = p.control().PowerLoss(ctx, seed)

@@ -9,6 +9,7 @@ import (
 	"net/http"
 
 	"pestle/faults"
+	"pestle/faults/disk/powerloss"
 )
 
 // Caller sends one HTTP request to a broker's fault-injection port and returns the status
@@ -40,8 +41,8 @@ func (c *Client) Lift(ctx context.Context, ref int) (bites int64, err error) {
 
 // PowerLoss rolls the process's files back and blocks its disk forever. The caller must
 // then kill the process.
-func (c *Client) PowerLoss(ctx context.Context, seed uint64) (Loss, error) {
-	var answer Loss
+func (c *Client) PowerLoss(ctx context.Context, seed uint64) (powerloss.Loss, error) {
+	var answer powerloss.Loss
 	err := c.ask(ctx, http.MethodPost, "/power-loss", PowerLoss{seed}, &answer)
 	return answer, err
 }

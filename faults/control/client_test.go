@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"pestle/faults"
+	"pestle/faults/disk/powerloss"
 )
 
 // TestClientSends checks the requests that the client passes to a custom Caller.
@@ -31,7 +32,7 @@ func TestClientSends(t *testing.T) {
 		}, "POST /lift", `{"ref":3}`, `{"bites":12}`},
 		{func() error {
 			loss, err := c.PowerLoss(ctx, 1)
-			return errors.Join(err, expect(loss == Loss{Kept: 1, Torn: 2, Dropped: 3, Garbage: 4}))
+			return errors.Join(err, expect(loss == powerloss.Loss{Kept: 1, Torn: 2, Dropped: 3, Garbage: 4}))
 		}, "POST /power-loss", `{"seed":1}`, `{"kept":1,"torn":2,"dropped":3,"garbage":4}`},
 	} {
 		answer = test.answer

@@ -56,14 +56,6 @@ type PowerLoss struct {
 	Seed uint64 `json:"seed"`
 }
 
-// Loss counts the outcomes of the unsynced operations in a power loss.
-type Loss struct {
-	Kept    int64 `json:"kept"`    // operations that survived completely
-	Torn    int64 `json:"torn"`    // writes of which only some sectors survived
-	Dropped int64 `json:"dropped"` // operations that were lost completely
-	Garbage int64 `json:"garbage"` // sectors that were left with garbage
-}
-
 // Status describes a process's active faults and the state of its disk and clock.
 type Status struct {
 	PowerLost bool      `json:"power_lost"`

@@ -1,6 +1,6 @@
 // Package disk injects disk faults into the real files of a broker that runs as a real
 // process. It is the counterpart of sim/internal/disk and follows the rules in that package's
-// comment on what each fault does and what a power loss may leave.
+// comment on what each fault does. Package powerloss decides what a power loss leaves.
 //
 // The package tracks which data is durable, and implements system call faults, media faults
 // and power loss. The caller decides when a fault happens. All randomness comes from the

@@ -14,7 +14,7 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/control"
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 )
 
 // patience is the timeout for events that must happen.
@@ -97,7 +97,7 @@ func (r *rig) fails(err error, with syscall.Errno) {
 // survives. It reports whether the given text is then missing at the given offset.
 func (r *rig) losesText(text string, off int64) bool {
 	r.t.Helper()
-	_, err := r.d.PowerLoss(seedOf(lot.Prefix, 0, len(r.d.m.Pending)))
+	_, err := r.d.PowerLoss(seedOf(powerloss.Prefix, 0, len(r.d.m.Pending)))
 	must(r.t, err)
 	return !bytes.HasPrefix(files(r.t, r.path)["a"][off:], []byte(text))
 }
@@ -323,7 +323,7 @@ func TestHealingKeepsWhatWasWritten(t *testing.T) {
 			r.write("new!", at+100)
 		}
 		if lose {
-			_, err := r.d.PowerLoss(seedOf(lot.Paged, 3, 128))
+			_, err := r.d.PowerLoss(seedOf(powerloss.Paged, 3, 128))
 			must(t, err)
 			r.d = open(t, r.path)
 		}

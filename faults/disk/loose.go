@@ -11,7 +11,7 @@ import (
 	"syscall"
 
 	"pestle/faults"
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 	"pestle/history/random"
 )
 
@@ -223,15 +223,15 @@ func (l *Loose) Synced() {
 
 // LoseWrites keeps, drops or tears each unsynced write in the real files, as chosen by seed. With
 // faults.ModelUntorn or faults.ModelTotal, it drops them all. No process may be using the files.
-func (l *Loose) LoseWrites(model string, seed uint64) (Loss, error) {
+func (l *Loose) LoseWrites(model string, seed uint64) (powerloss.Loss, error) {
 	l.lock()
 	defer l.mu.Unlock()
 	l.sweep()
-	loss := Loss{Dropped: int64(len(l.m.Pending))}
+	loss := powerloss.Loss{Dropped: int64(len(l.m.Pending))}
 	if model == faults.ModelUntorn || model == faults.ModelTotal {
 		l.m.Pending = nil
 	} else {
-		loss = l.m.lose(lot.Draw(random.New(seed, "power-loss"), len(l.m.Pending)))
+		loss = l.m.lose(powerloss.Draw(random.New(seed, "power-loss"), len(l.m.Pending)))
 	}
 	for _, file := range l.m.survivors() {
 		if len(l.m.Files[file].Base) == 0 {

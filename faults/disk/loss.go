@@ -3,93 +3,56 @@ package disk
 import (
 	"maps"
 	"slices"
-	"strconv"
 
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 	"pestle/history/random"
 )
-
-// Loss counts the outcomes of the unsynced operations in a power loss.
-type Loss struct {
-	Kept    int64 `json:"kept"`    // operations that survived completely
-	Torn    int64 `json:"torn"`    // writes of which only some sectors survived
-	Dropped int64 `json:"dropped"` // operations that were lost completely
-	Garbage int64 `json:"garbage"` // sectors that were left with garbage
-}
 
 // lose applies a random power loss to the disk model: some unsynced operations become
 // durable and the rest are discarded. The caller must then roll back the real files and
 // call the method settle.
-func (m *medium) lose(l lot.Lot) Loss {
-	var loss Loss
-	groups := m.groups()
-	for i := range m.Pending {
-		o := &m.Pending[i]
-		kept, whole := 0, 1
-		if o.isEntry() {
-			if i < l.Name(random.New(l.Key, groups[o.Entries[0].Name]).Uint64()) {
-				kept = 1
-				for _, e := range o.Entries {
-					set(m.Durable, e)
-				}
-			}
-		} else {
-			var garbage int64
-			kept, garbage = m.persistPart(l, i)
-			whole = len(o.After) / sectorSize
-			loss.Garbage += garbage
-		}
-		switch kept {
-		case whole:
-			loss.Kept++
-		case 0:
-			loss.Dropped++
-		default:
-			loss.Torn++
-		}
-	}
+func (m *medium) lose(l powerloss.Lot) powerloss.Loss {
+	loss := l.Apply(losing{m, l.Key, m.groups()}, random.New(l.Key, "garbage")) // a replay of the ledger has only l
 	m.Pending, m.Losing = nil, true
 	return loss
 }
 
-// persistPart makes durable those sectors of pending write i that survive the power loss l.
-// It returns the number of surviving sectors and the number left with garbage.
-func (m *medium) persistPart(l lot.Lot, i int) (kept int, garbage int64) {
-	o := &m.Pending[i]
-	f := m.Files[o.File]
-	if i < l.Size(o.File) {
-		f.DurableSize = o.Size
-	}
-	o.sectors(func(s int64, after []byte) {
-		switch {
-		case i < l.Sector(o.File, s):
-			f.Base[s] = after
-			kept++
-		case l.Garbage(o.File, s):
-			f.Base[s] = garble(f.Base[s], after, random.New(random.Mix(random.Mix(l.Key^o.File)^uint64(s)), strconv.Itoa(i)))
-			garbage++
-		}
-	})
-	return kept, garbage
+// losing is a medium as a powerloss.Medium.
+type losing struct {
+	m      *medium
+	key    uint64            // with which a group's name becomes a number
+	groups map[string]string // see medium.groups
 }
+
+func (l losing) Operation(i int) powerloss.Operation {
+	o := &l.m.Pending[i]
+	if o.isEntry() {
+		return powerloss.Operation{IsEntry: true, Name: random.New(l.key, l.groups[o.Entries[0].Name]).Uint64()}
+	}
+	return powerloss.Operation{File: o.File, First: o.First, After: o.After}
+}
+
+func (l losing) KeepEntry(i int) {
+	for _, e := range l.m.Pending[i].Entries {
+		set(l.m.Durable, e)
+	}
+}
+
+func (l losing) fileOf(i int) *inode { return l.m.Files[l.m.Pending[i].File] }
+
+func (l losing) KeepSize(i int) { l.fileOf(i).DurableSize = l.m.Pending[i].Size }
+
+func (l losing) KeepSector(i int, sector int64, content []byte) { l.fileOf(i).Base[sector] = content }
+
+func (l losing) ReadDurable(i int, sector int64, into []byte) { copy(into, l.fileOf(i).Base[sector]) }
+
+func (l losing) StoreGarbage(i int, sector int64, content []byte) { l.fileOf(i).Base[sector] = content }
 
 // whole returns a copy of a sector's content, padded with zeros to the full sector size.
 func whole(base []byte) []byte {
 	p := make([]byte, sectorSize)
 	copy(p, base)
 	return p
-}
-
-// garble returns a copy of a sector with random values in the bytes that a lost write would
-// have changed.
-func garble(is, after []byte, draw *random.Stream) []byte {
-	out := whole(is)
-	for i := range out {
-		if out[i] != after[i] {
-			out[i] = byte(draw.Uint64())
-		}
-	}
-	return out
 }
 
 // groups maps each name in a pending directory change to a group that is kept or lost as a

@@ -5,17 +5,17 @@ import (
 	"maps"
 	"slices"
 
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 )
 
 const (
-	sectorSize = lot.SectorSize
-	pageSize   = lot.PageSize
+	sectorSize = powerloss.SectorSize
+	pageSize   = powerloss.PageSize
 
 	// Above these limits the oldest pending operations become durable, as with kernel
 	// writeback.
-	maxPending      = 4096     // number of operations
-	maxPendingBytes = 32 << 20 // total size of their sectors
+	maxPending      = powerloss.MaxPending // number of operations
+	maxPendingBytes = 32 << 20             // total size of their sectors
 )
 
 // medium models the storage device: which data is durable and which is written but
@@ -110,7 +110,7 @@ type record struct {
 	Synced   *synced
 	Entered  uint64 // a directory sync made the directory changes up to this sequence number durable
 	Hurt     *sectorDamage
-	Lost     *lot.Lot
+	Lost     *powerloss.Lot
 	Settled  bool // the real files have been rolled back after a power loss
 }
 

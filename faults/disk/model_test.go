@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 )
 
 // model is a simple reference model of the power-loss rules in sim/internal/disk's package comment.
@@ -129,8 +129,8 @@ func padded(p []byte, s int) []byte {
 
 // violation returns why a power loss under the given policy cannot have left these files,
 // or "" if it can.
-func (m *model) violation(left map[string][]byte, how lot.Policy) string {
-	if how != lot.Prefix {
+func (m *model) violation(left map[string][]byte, how powerloss.Policy) string {
+	if how != powerloss.Prefix {
 		return m.violationInRange(left, how, 0, m.operations)
 	}
 	var why string
@@ -145,7 +145,7 @@ func (m *model) violation(left map[string][]byte, how lot.Policy) string {
 // violationInRange returns why a power loss cannot have left these files, or "" if it can.
 // The given range bounds how many operations may survive in each directory entry, file size
 // and sector.
-func (m *model) violationInRange(left map[string][]byte, how lot.Policy, first, last int) string {
+func (m *model) violationInRange(left map[string][]byte, how powerloss.Policy, first, last int) string {
 	for name := range left {
 		if m.names[name] == nil {
 			return name + " was never made"
@@ -168,7 +168,7 @@ func (m *model) violationInRange(left map[string][]byte, how lot.Policy, first, 
 	return ""
 }
 
-func (f *modelFile) objectionTo(content []byte, how lot.Policy, first, last int) string {
+func (f *modelFile) objectionTo(content []byte, how powerloss.Policy, first, last int) string {
 	some := func(holds func(cut int) bool) bool {
 		for cut := first; cut <= last; cut++ {
 			if holds(cut) {
@@ -181,7 +181,7 @@ func (f *modelFile) objectionTo(content []byte, how lot.Policy, first, last int)
 		return fmt.Sprintf("the size %d was never so", len(content))
 	}
 	unit := 1
-	if how <= lot.Paged {
+	if how <= powerloss.Paged {
 		unit = pageSize / sectorSize
 	}
 	for from := 0; from*sectorSize < len(content); from += unit {
@@ -196,7 +196,7 @@ func (f *modelFile) objectionTo(content []byte, how lot.Policy, first, last int)
 		}) {
 			continue
 		}
-		if how != lot.Garbled || !f.onlyChangedBytesDiffer(content, from) {
+		if how != powerloss.Garbled || !f.onlyChangedBytesDiffer(content, from) {
 			return fmt.Sprintf("sectors %d to %d were never so", from, from+unit-1)
 		}
 	}

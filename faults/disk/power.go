@@ -8,7 +8,7 @@ import (
 	"os"
 	"slices"
 
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 	"pestle/history/random"
 )
 
@@ -16,16 +16,16 @@ import (
 // state, chosen by seed, and all later operations block forever. The caller must then kill
 // the process; if that interrupts the rollback, the next Open finishes it. A second call
 // does nothing and returns a zero Loss.
-func (d *Dir) PowerLoss(seed uint64) (Loss, error) {
+func (d *Dir) PowerLoss(seed uint64) (powerloss.Loss, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.frozen {
-		return Loss{}, nil
+		return powerloss.Loss{}, nil
 	}
 	d.frozen = true
-	l := lot.Draw(random.New(seed, "power-loss"), len(d.m.Pending))
+	l := powerloss.Draw(random.New(seed, "power-loss"), len(d.m.Pending))
 	if err := d.ledger.append(&record{Lost: &l}); err != nil {
-		return Loss{}, err
+		return powerloss.Loss{}, err
 	}
 	loss := d.m.lose(l)
 	if err := d.rollBack(); err != nil {

@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"pestle/faults"
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 	"pestle/history/random"
 	"pestle/internal/testsize"
 )
@@ -125,9 +125,9 @@ func (b *diskAndModel) failSync(name string) {
 
 // seedOf returns the first seed, at or above the given one, that makes a power loss use the
 // given policy.
-func seedOf(how lot.Policy, from uint64, pending int) uint64 {
+func seedOf(how powerloss.Policy, from uint64, pending int) uint64 {
 	for seed := from; ; seed++ {
-		if lot.Draw(random.New(seed, "power-loss"), pending).Policy == how {
+		if powerloss.Draw(random.New(seed, "power-loss"), pending).Policy == how {
 			return seed
 		}
 	}
@@ -149,7 +149,7 @@ func TestPowerLoss(t *testing.T) {
 				r.Fatalf("%s is not as it was written", name)
 			}
 		}
-		how := lot.Policy(rapid.IntRange(0, int(lot.Policies)-1).Draw(r, "policy"))
+		how := powerloss.Policy(rapid.IntRange(0, int(powerloss.Policies)-1).Draw(r, "policy"))
 		pending := int64(len(b.d.m.Pending))
 		loss, err := b.d.PowerLoss(seedOf(how, rapid.Uint64Range(0, 1<<40).Draw(r, "seed"), int(pending)))
 		must(r, err)
@@ -238,7 +238,7 @@ func TestGarbage(t *testing.T) {
 		for at := int64(0); at < 65536; at += 512 {
 			r.write("changed", at+256)
 		}
-		loss, err := r.d.PowerLoss(seedOf(lot.Garbled, seed*1000, 128))
+		loss, err := r.d.PowerLoss(seedOf(powerloss.Garbled, seed*1000, 128))
 		must(t, err)
 		garbage += loss.Garbage
 		for at, b := range files(t, r.path)["a"] {
@@ -256,7 +256,7 @@ func TestGarbage(t *testing.T) {
 // operations.
 func seedWith(first, pending int) uint64 {
 	for seed := uint64(0); ; seed++ {
-		if l := lot.Draw(random.New(seed, "power-loss"), pending); l.Policy == lot.Prefix && l.First == first {
+		if l := powerloss.Draw(random.New(seed, "power-loss"), pending); l.Policy == powerloss.Prefix && l.First == first {
 			return seed
 		}
 	}
@@ -343,7 +343,7 @@ func TestNextOpenFinishesPowerLoss(t *testing.T) {
 				must(t, err)
 				continue
 			}
-			l := lot.Draw(random.New(seed, "power-loss"), len(d.m.Pending))
+			l := powerloss.Draw(random.New(seed, "power-loss"), len(d.m.Pending))
 			must(t, d.ledger.append(&record{Lost: &l}))
 			d.m.lose(l)
 			for _, file := range d.m.survivors()[:1] {
@@ -371,7 +371,7 @@ func TestPowerLossDrawsBySeed(t *testing.T) {
 			_, err := f.WriteAt(bytes.Repeat([]byte{byte(i + 1)}, 700), int64(i)*600)
 			must(t, err)
 		}
-		_, err = d.PowerLoss(seedOf(lot.Garbled, 5, 40))
+		_, err = d.PowerLoss(seedOf(powerloss.Garbled, 5, 40))
 		must(t, err)
 		left := files(t, path)
 		if first == nil {

@@ -124,7 +124,7 @@ func (p *port) losePower(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusInternalServerError, err)
 		return
 	}
-	answer(w, control.Loss(loss))
+	answer(w, loss)
 }
 
 func (p *port) status(w http.ResponseWriter, _ *http.Request) {

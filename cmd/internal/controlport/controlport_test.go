@@ -16,6 +16,7 @@ import (
 	"pestle/faults/clock"
 	"pestle/faults/control"
 	"pestle/faults/disk"
+	"pestle/faults/disk/powerloss"
 )
 
 func newDisk(t testing.TB, o disk.Options) (*disk.Dir, string) {
@@ -73,7 +74,7 @@ func TestControl(t *testing.T) {
 	if must(err); loss.Kept+loss.Torn+loss.Dropped != 1 {
 		t.Errorf("the loss of one creation is %+v", loss)
 	}
-	if loss, err := c.PowerLoss(ctx, 4); err != nil || loss != (control.Loss{}) {
+	if loss, err := c.PowerLoss(ctx, 4); err != nil || loss != (powerloss.Loss{}) {
 		t.Errorf("a second loss of power: %+v, %v", loss, err)
 	}
 	if s, err := c.Status(ctx); err != nil || !s.PowerLost || len(s.Faults) != 0 {

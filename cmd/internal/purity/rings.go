@@ -69,7 +69,7 @@ var Pestle = Rings{
 	{Path: "pestle/sim", Drivers: []string{"run.go"}}, // run.go replaces crypto/rand.Reader during a run; see pestle/sim/internal/chance
 	{Path: "pestle/faults/clock/skew"},
 	{Path: "pestle/sim/internal/disk"},
-	{Path: "pestle/faults/disk/lot"},
+	{Path: "pestle/faults/disk/powerloss"},
 	{Path: "pestle/sim/internal/overload"},
 	{Path: "pestle/sim/internal/promise"},
 	{Path: "pestle/sim/internal/scene"},

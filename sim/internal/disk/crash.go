@@ -3,7 +3,7 @@ package disk
 import (
 	"slices"
 
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 )
 
 // Crash is the way in which a node goes down.
@@ -15,23 +15,14 @@ const (
 	PowerLoss              // a random part of the unsynced data is lost
 )
 
-// Loss counts the outcomes of the operations that were pending at a power loss. It is zero
-// for Kill.
-type Loss struct {
-	Kept    int64 // operations that survived completely
-	Torn    int64 // writes of which only some sectors survived
-	Dropped int64 // operations that were lost completely
-	Garbage int64 // sectors that now contain garbage
-}
-
 // Crash interrupts the operation in progress and, for PowerLoss, discards a random part of
-// the unsynced data. Injected faults stay active.
-func (d *Disk) Crash(how Crash) Loss {
+// the unsynced data. Injected faults stay active. The result is zero for Kill.
+func (d *Disk) Crash(how Crash) powerloss.Loss {
 	d.interrupt()
 	if how == Kill {
-		return Loss{}
+		return powerloss.Loss{}
 	}
-	return d.losePower(lot.Draw(d.crash, len(d.pending)))
+	return d.losePower(powerloss.Draw(d.crash, len(d.pending)))
 }
 
 // interrupt leaves the disk operation in progress half done, as a crash would.
@@ -89,70 +80,10 @@ func (d *Disk) cutWrite(n int64) {
 
 // losePower decides, with the random choices in l, which unsynced data survives a power
 // loss. It makes that data durable and discards the rest.
-func (d *Disk) losePower(l lot.Lot) Loss {
-	var loss Loss
-	for i := range d.pending {
-		o := &d.pending[i]
-		kept, whole := 0, 1
-		if o.entry {
-			if i < l.Name(o.name) {
-				d.durable.move(o.name, o.file)
-				kept = 1
-			}
-		} else {
-			var garbage int64
-			kept, garbage = d.persistPart(l, i)
-			whole = int(o.sectors().to - o.sectors().from)
-			loss.Garbage += garbage
-		}
-		switch kept {
-		case whole:
-			loss.Kept++
-		case 0:
-			loss.Dropped++
-		default:
-			loss.Torn++
-		}
-	}
+func (d *Disk) losePower(l powerloss.Lot) powerloss.Loss {
+	loss := l.Apply(medium{d}, d.crash)
 	d.forgetUnsynced()
 	return loss
-}
-
-// persistPart makes durable those sectors of unsynced write i that survive the power loss,
-// as chosen by l. It returns the number of sectors kept and the number filled with garbage.
-func (d *Disk) persistPart(l lot.Lot, i int) (kept int, garbage int64) {
-	o := &d.pending[i]
-	f := o.file
-	if i < l.Size(f.id) {
-		f.durableSize = o.size
-	}
-	e := o.sectors()
-	for s := e.from; s < e.to; s++ {
-		content := d.snapshot(o)[(s-e.from)*sectorSize:][:sectorSize]
-		switch {
-		case i < l.Sector(f.id, s):
-			lo, hi := max(o.off-s*sectorSize, 0), min(o.off+o.n-s*sectorSize, sectorSize)
-			f.durable.write(s*sectorSize, content)
-			f.rewrite(s*sectorSize+lo, content[lo:hi])
-			kept++
-		case l.Garbage(f.id, s):
-			d.garble(f, s, content)
-			garbage++
-		}
-	}
-	return kept, garbage
-}
-
-// garble writes random bytes to the parts of a sector that a lost write would have changed.
-func (d *Disk) garble(f *file, sector int64, content []byte) {
-	var is [sectorSize]byte
-	f.durable.read(sector*sectorSize, is[:])
-	for i := range is {
-		if is[i] != content[i] {
-			is[i] = byte(d.crash.Uint64())
-		}
-	}
-	f.durable.write(sector*sectorSize, is[:])
 }
 
 // forgetUnsynced discards all data that is not durable.

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 	"pestle/history/random"
 	"pestle/internal/testsize"
 )
@@ -60,7 +60,7 @@ func start(t *testing.T, seed uint64) (*Disk, *naive) {
 
 // losePowerAfter runs a sequence of steps and then checks the result of a power loss. It
 // returns false if the sequence is invalid.
-func losePowerAfter(t *testing.T, sequence []int, how lot.Policy, key uint64) bool {
+func losePowerAfter(t *testing.T, sequence []int, how powerloss.Policy, key uint64) bool {
 	d, m := start(t, key)
 	for _, step := range sequence {
 		if !possible(m, step) {
@@ -72,7 +72,7 @@ func losePowerAfter(t *testing.T, sequence []int, how lot.Policy, key uint64) bo
 	if got, want := content(d), m.content(); got != want {
 		t.Fatalf("steps %v leave\n %s, not\n %s", sequence, got, want)
 	}
-	l := lot.Draw(d.crash, len(d.pending))
+	l := powerloss.Draw(d.crash, len(d.pending))
 	l.Policy = how
 	pending := int64(len(d.pending))
 	loss := d.losePower(l)
@@ -122,7 +122,7 @@ func TestPowerLoss(t *testing.T) {
 	keys := testsize.Pick(1, 6)
 	for i := range len(steps) * len(steps) * len(steps) {
 		sequence := []int{i % len(steps), i / len(steps) % len(steps), i / len(steps) / len(steps)}
-		for how := range lot.Policies {
+		for how := range powerloss.Policies {
 			for key := range uint64(keys) {
 				if !losePowerAfter(t, sequence, how, key) {
 					break
@@ -147,7 +147,7 @@ func TestPowerLossAfterMany(t *testing.T) {
 				sequence = append(sequence, step)
 			}
 		}
-		how := lot.Policy(rapid.IntRange(0, int(lot.Policies)-1).Draw(r, "policy"))
+		how := powerloss.Policy(rapid.IntRange(0, int(powerloss.Policies)-1).Draw(r, "policy"))
 		losePowerAfter(t, sequence, how, rapid.Uint64().Draw(r, "key"))
 	})
 }
@@ -170,13 +170,13 @@ func TestPowerLossReachesEverything(t *testing.T) {
 		{"removed and made again", "create 2 8\ninject disk-lying\nremove 2\ncreate 2 9", 3, 3, 3},
 	}
 	for _, test := range tests {
-		for how, want := range []int{lot.Prefix: test.prefix, lot.Paged: test.paged, lot.Torn: test.torn} {
+		for how, want := range []int{powerloss.Prefix: test.prefix, powerloss.Paged: test.paged, powerloss.Torn: test.torn} {
 			seen := map[string]bool{}
 			for seed := range testsize.Pick[uint64](400, 1500) {
 				d := instant(seed)
 				play(t, d, "create 1 8192\n"+test.transcript)
-				l := lot.Draw(d.crash, len(d.pending))
-				l.Policy = lot.Policy(how)
+				l := powerloss.Draw(d.crash, len(d.pending))
+				l.Policy = powerloss.Policy(how)
 				d.losePower(l)
 				seen[content(d)] = true
 			}
@@ -194,8 +194,8 @@ func TestGarbage(t *testing.T) {
 	for seed := range uint64(200) {
 		d := instant(seed)
 		play(t, d, "create 1 512\nwrite 1 0 k*100\nsync 1\nwrite 1 0 k*50+n*150")
-		l := lot.Draw(d.crash, len(d.pending))
-		l.Policy = lot.Garbled
+		l := powerloss.Draw(d.crash, len(d.pending))
+		l.Policy = powerloss.Garbled
 		loss := d.losePower(l)
 		p, _ := d.Content(1)
 		if !bytes.Equal(p[:50], bytes.Repeat([]byte("k"), 50)) || len(bytes.Trim(p[200:], "\x00")) > 0 {
@@ -217,10 +217,10 @@ func TestGarbage(t *testing.T) {
 // TestCrashDrawsEveryPolicy checks that Crash uses every power-loss policy and is
 // deterministic for a given PRNG stream.
 func TestCrashDrawsEveryPolicy(t *testing.T) {
-	seen := map[lot.Policy]bool{}
+	seen := map[powerloss.Policy]bool{}
 	for seed := range uint64(50) {
 		d := instant(seed)
-		seen[lot.Draw(d.crash, len(d.pending)).Policy] = true
+		seen[powerloss.Draw(d.crash, len(d.pending)).Policy] = true
 		a, b := instant(seed), instant(seed)
 		for _, d := range []*Disk{a, b} {
 			play(t, d, "create 1 8192\nwrite 1 0 a*5000\nwrite 1 3000 b*3000\nwrite 1 9000 c")
@@ -229,7 +229,7 @@ func TestCrashDrawsEveryPolicy(t *testing.T) {
 			t.Errorf("seed %d: two crashes differ", seed)
 		}
 	}
-	if len(seen) != int(lot.Policies) {
+	if len(seen) != int(powerloss.Policies) {
 		t.Errorf("policies drawn: %v", seen)
 	}
 }
@@ -293,7 +293,7 @@ func TestAgainstBytes(t *testing.T) {
 			},
 			"kill": func(*rapid.T) { d.Crash(Kill) },
 			"power loss": func(*rapid.T) {
-				d.losePower(lot.Lot{Policy: lot.Prefix, First: 0, N: len(d.pending)})
+				d.losePower(powerloss.Lot{Policy: powerloss.Prefix, First: 0, N: len(d.pending)})
 				clear(written)
 				for n, p := range durable {
 					written[n] = bytes.Clone(p)

@@ -39,22 +39,8 @@
 //
 // # Crashes
 //
-// Kill keeps every written byte, because the kernel has it. PowerLoss picks one of four
-// policies for the pending operations: keep a prefix of them; leave each page as it was
-// before its writes or after one of them; do the same, but sector by sector for half of the
-// pages; or do that and also put garbage where a lost write would have changed bytes. Under
-// every policy:
-//
-//   - A durable byte that no pending write changes is kept.
-//   - A sector has its durable content or its content after one of the writes. The only
-//     exception is garbage, and only in bytes that those writes changed.
-//   - A file whose directory entry is lost disappears with all its bytes. A removed file
-//     whose entry survives reappears with its durable bytes.
-//   - A file's new size and the bytes past its old size are kept or lost independently. If
-//     only the size is kept, those bytes are zeros.
-//
-// At most maxPending operations stay pending. Beyond that, the oldest are made durable, as
-// by the kernel's background writeback.
+// Kill keeps every written byte, because the kernel has it. PowerLoss keeps what package
+// powerloss chooses of the pending operations.
 //
 // # Example
 //
@@ -76,16 +62,16 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 	"pestle/history/random"
 )
 
 const (
-	sectorSize = lot.SectorSize
-	pageSize   = lot.PageSize
+	sectorSize = powerloss.SectorSize
+	pageSize   = powerloss.PageSize
 
 	maxFile    = 1 << 30 // maximum file size in bytes; more indicates a bug in the caller
-	maxPending = 4096    // maximum number of pending operations before writeback
+	maxPending = powerloss.MaxPending
 )
 
 // Outcome is the result of issuing a disk operation.

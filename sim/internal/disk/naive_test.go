@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 )
 
 // naive is a simple reference model of what may survive a power loss. For each directory
@@ -107,8 +107,8 @@ func (m *naive) sync(n uint64, fails bool) {
 
 // whyImpossible explains why a power loss, under the given model of which writes survive,
 // cannot have left d in its current state. It returns "" if the state is allowed.
-func (m *naive) whyImpossible(d *Disk, how lot.Policy) string {
-	if how != lot.Prefix {
+func (m *naive) whyImpossible(d *Disk, how powerloss.Policy) string {
+	if how != powerloss.Prefix {
 		return m.whyImpossibleBetween(d, how, 0, m.operations)
 	}
 	var why string
@@ -123,7 +123,7 @@ func (m *naive) whyImpossible(d *Disk, how lot.Policy) string {
 // whyImpossibleBetween explains why a power loss cannot have left d in its current state,
 // or returns "". Each directory entry, file size and sector may keep its value from any
 // operation in the given range.
-func (m *naive) whyImpossibleBetween(d *Disk, how lot.Policy, first, last int) string {
+func (m *naive) whyImpossibleBetween(d *Disk, how powerloss.Policy, first, last int) string {
 	for n := range uint64(4) {
 		content, there := d.Content(n)
 		why := fmt.Sprintf("file %d, there: %t, was never so", n, there)
@@ -143,7 +143,7 @@ func (m *naive) whyImpossibleBetween(d *Disk, how lot.Policy, first, last int) s
 	return ""
 }
 
-func (f *naiveFile) whyImpossibleBetween(content []byte, how lot.Policy, first, last int) string {
+func (f *naiveFile) whyImpossibleBetween(content []byte, how powerloss.Policy, first, last int) string {
 	some := func(holds func(cut int) bool) bool {
 		for cut := first; cut <= last; cut++ {
 			if holds(cut) {
@@ -156,7 +156,7 @@ func (f *naiveFile) whyImpossibleBetween(content []byte, how lot.Policy, first, 
 		return fmt.Sprintf("the size %d was never so", len(content))
 	}
 	unit := 1
-	if how <= lot.Paged {
+	if how <= powerloss.Paged {
 		unit = 8
 	}
 	same := func(s, cut int) bool {
@@ -174,7 +174,7 @@ func (f *naiveFile) whyImpossibleBetween(content []byte, how lot.Policy, first, 
 		}) {
 			continue
 		}
-		if how != lot.Garbled || !f.onlyChangedBytesDiffer(content, from) {
+		if how != powerloss.Garbled || !f.onlyChangedBytesDiffer(content, from) {
 			return fmt.Sprintf("sectors %d to %d were never so: %s", from, from+unit-1, short(content[from*512:min(len(content), from*512+unit*512)]))
 		}
 	}

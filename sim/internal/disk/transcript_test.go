@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 	"pestle/history/random"
 )
 
@@ -112,7 +112,7 @@ func do(t *testing.T, d *Disk, words []string) string {
 		d.Crash(Kill)
 	case "power":
 		d.interrupt()
-		d.losePower(lot.Lot{Policy: lot.Prefix, First: int(n(0)), N: len(d.pending)})
+		d.losePower(powerloss.Lot{Policy: powerloss.Prefix, First: int(n(0)), N: len(d.pending)})
 	default:
 		t.Fatalf("no such command: %s", words[0])
 	}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/faults/disk/lot"
+	"pestle/faults/disk/powerloss"
 )
 
 // TestCrashDuringOperation checks the set of states that a crash can leave while an operation is in
@@ -87,8 +87,8 @@ func TestCrashDuringOperation(t *testing.T) {
 					d.Crash(Kill)
 				} else {
 					d.interrupt()
-					l := lot.Draw(d.crash, len(d.pending))
-					l.Policy = min(l.Policy, lot.Torn)
+					l := powerloss.Draw(d.crash, len(d.pending))
+					l.Policy = min(l.Policy, powerloss.Torn)
 					d.losePower(l)
 				}
 				got[trimmed(d)] = true

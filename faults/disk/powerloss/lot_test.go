@@ -1,4 +1,4 @@
-package lot
+package powerloss
 
 import "testing"
 
@@ -7,7 +7,7 @@ import "testing"
 func TestAllOrNoOperationsOftenSurvive(t *testing.T) {
 	all, none := 0, 0
 	for i := range uint64(4000) {
-		switch (Lot{Policy: Paged, Key: 1, N: 1000}).Sector(1, int64(i)*PageSize/SectorSize) {
+		switch (Lot{Policy: Paged, Key: 1, N: 1000}).sector(1, int64(i)*PageSize/SectorSize) {
 		case 0:
 			none++
 		case 1000:

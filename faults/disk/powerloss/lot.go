@@ -1,18 +1,4 @@
-// Package lot randomly decides which unsynced operations survive a power loss. Both the
-// simulated disk and the fault injection for real files use it. Operations, files and
-// sectors are identified only by number.
-//
-//	l := lot.Draw(stream, len(pending))
-//	for i, o := range pending {
-//		for s := o.from; s < o.to; s++ {
-//			if i < l.Sector(o.file, s) {
-//				persist(o, s) // this operation survives in this sector
-//			}
-//		}
-//	}
-//
-//det:ring0
-package lot
+package powerloss
 
 import (
 	"math/bits"
@@ -25,6 +11,10 @@ const (
 	SectorSize = 512  // the unit that the medium writes atomically
 	PageSize   = 4096 // the unit that the kernel writes back
 )
+
+// MaxPending is the most operations that stay unsynced. Beyond that, a disk makes the older half
+// durable, as the kernel's background writeback does.
+const MaxPending = 4096
 
 // Policy is a model of which unsynced data survives a power loss.
 type Policy uint8
@@ -91,23 +81,23 @@ func (l Lot) cut(part, owner, index uint64) int {
 	}
 }
 
-// Name returns how many of the pending operations survive for a directory entry.
-func (l Lot) Name(name uint64) int { return l.cut(partName, name, 0) }
+// name returns how many of the pending operations survive for a directory entry.
+func (l Lot) name(name uint64) int { return l.cut(partName, name, 0) }
 
-// Size returns how many of the pending operations survive for a file's size.
-func (l Lot) Size(file uint64) int { return l.cut(partSize, file, 0) }
+// size returns how many of the pending operations survive for a file's size.
+func (l Lot) size(file uint64) int { return l.cut(partSize, file, 0) }
 
-// Sector returns how many of the pending operations survive for a sector of a file. All
+// sector returns how many of the pending operations survive for a sector of a file. All
 // sectors of a page share the value, unless the page is torn.
-func (l Lot) Sector(file uint64, sector int64) int {
+func (l Lot) sector(file uint64, sector int64) int {
 	if l.tears(file, sector) {
 		return l.cut(partSector, file, uint64(sector))
 	}
 	return l.cut(partPage, file, pageOf(sector))
 }
 
-// Garbage reports whether a lost write leaves garbage in the sector.
-func (l Lot) Garbage(file uint64, sector int64) bool {
+// garbles reports whether a lost write leaves garbage in the sector.
+func (l Lot) garbles(file uint64, sector int64) bool {
 	return l.Policy == Garbled && l.tears(file, sector) && l.hash(partGarbage, file, uint64(sector))%2 == 0
 }
 
