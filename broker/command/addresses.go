@@ -101,3 +101,18 @@ func (f *brokerFlags) warnIfOutOfReach(members []step.Member, log *slog.Logger) 
 		log.Warn("clients and tools on other machines cannot reach this node, because it listens only on loopback by default", "advice", "set "+openingArguments(unset))
 	}
 }
+
+// defineAllowHost defines the flag for the further names of a server.
+func defineAllowHost(flags *pflag.FlagSet, names *[]string) {
+	flags.StringSliceVar(names, "allow-host", nil, "public host `name`, besides the server's own, under which HTTP is served without credentials; may be repeated")
+}
+
+// checkHostNames validates the values of a flag such as --allow-host.
+func checkHostNames(flag string, names []string) error {
+	for _, name := range names {
+		if name == "" || strings.ContainsAny(name, ":/* ") {
+			return fmt.Errorf("%s is %q; it must be a host name without a port or wildcard", flag, name)
+		}
+	}
+	return nil
+}

@@ -18,10 +18,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"pestle/broker/internal/access"
 	"pestle/broker/internal/adminui"
 	"pestle/broker/internal/flagsource"
 	"pestle/internal/certs"
 	"pestle/internal/cli"
+	"pestle/internal/crosssite"
 	"pestle/internal/direct"
 )
 
@@ -216,9 +218,16 @@ func (f *adminFlags) run(cmd *cobra.Command, cfg adminui.Config, log *slog.Logge
 	if err := f.watchClientFiles(ctx, log); err != nil {
 		return cli.Failure(err)
 	}
-	listener, scheme, err := f.open(ctx, log)
+	listener, store, err := f.open(ctx, log)
 	if err != nil {
 		return cli.Failure(err)
+	}
+	hostname, _ := os.Hostname() // without one, the other names still work
+	own := crosssite.Hosts{hostname, f.listen}
+	cfg.KnowsHost = func(r *http.Request) bool { return own.Include(r) || access.IsCertifiedName(store, r) }
+	scheme := "http"
+	if store != nil {
+		listener, scheme = tls.NewListener(listener, store.ServerConfig(&tls.Config{})), "https"
 	}
 	web := &http.Server{
 		Handler: adminui.New(cfg), ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelWarn),
@@ -246,17 +255,16 @@ func (f *adminFlags) watchClientFiles(ctx context.Context, log *slog.Logger) err
 	return nil
 }
 
-// open binds the UI's port, and warns if that reaches beyond this machine.
-func (f *adminFlags) open(ctx context.Context, log *slog.Logger) (listener net.Listener, scheme string, err error) {
-	var store *certs.Store
+// open binds the UI's port, and warns if that reaches beyond this machine. The store is nil without HTTPS.
+func (f *adminFlags) open(ctx context.Context, log *slog.Logger) (listener net.Listener, store *certs.Store, err error) {
 	if f.https.Cert != "" {
 		if store, err = certs.Open("admin", f.https, log); err != nil {
-			return nil, "", err
+			return nil, nil, err
 		}
 		store.Watch(ctx)
 	}
 	if listener, err = net.Listen("tcp", f.listen); err != nil {
-		return nil, "", fmt.Errorf("--http-address: %w", err)
+		return nil, nil, fmt.Errorf("--http-address: %w", err)
 	}
 	if !listener.Addr().(*net.TCPAddr).IP.IsLoopback() {
 		if len(f.visitors.networks) == 0 {
@@ -266,8 +274,5 @@ func (f *adminFlags) open(ctx context.Context, log *slog.Logger) (listener net.L
 			log.Warn("tokens and messages cross the network in plain text; give --https-cert and --https-key, or put an HTTPS proxy in front")
 		}
 	}
-	if store != nil {
-		return tls.NewListener(listener, store.ServerConfig(&tls.Config{})), "https", nil
-	}
-	return listener, "http", nil
+	return listener, store, nil
 }

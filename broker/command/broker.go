@@ -24,6 +24,7 @@ import (
 // and a few Pestle-specific ones.
 type brokerFlags struct {
 	tcp, http, broadcast, data string
+	allowHosts                 []string
 	durability                 string
 	plant                      string
 	dieWithStdin               bool
@@ -135,6 +136,7 @@ func (f *brokerFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.http, "http-address", "127.0.0.1:4151", "`host:port` to listen on for HTTP; port 0 picks a free port")
 	flagsource.ListenAddresses(flags, clientAddressFlags...)
 	flags.StringVar(&f.broadcast, "broadcast-address", "", "host `name` that is advertised to clients (default: this machine's host name, or the IP of a loopback --tcp-address)")
+	defineAllowHost(flags, &f.allowHosts)
 	flags.StringVar(&f.data, "data-path", ".", "existing `directory` in which the broker stores its data")
 	flags.StringVar(&f.durability, "durability", "fsync", "acknowledgement `mode`: fsync (after the message is on disk) or memory (immediately; a crash can lose messages)")
 	flags.DurationVar(&f.msgTimeout, "msg-timeout", ms(d.MsgTimeoutMS), "default time that a consumer has to finish a message before it is redelivered")
@@ -264,7 +266,7 @@ func (f *brokerFlags) config() (step.Config, error) {
 		f.discovery.check(), f.ui.check(), f.peerTLS.check(), f.access.Hook.Check(), f.clusterFlags.set(&cfg), f.sizeFlags.set(&cfg)); err != nil {
 		return cfg, err
 	}
-	if err := errors.Join(checkAdvertised(f.flags, f.broadcast), f.checkPeerPort()); err != nil {
+	if err := errors.Join(checkHostNames("--allow-host", f.allowHosts), checkAdvertised(f.flags, f.broadcast), f.checkPeerPort()); err != nil {
 		return cfg, err
 	}
 	var err error
@@ -304,7 +306,7 @@ func (f *brokerFlags) run(cmd *cobra.Command, cfg step.Config, log *slog.Logger)
 	s, err := server.Open(server.Config{
 		Core: cfg, TCPAddress: f.tcp, HTTPAddress: f.http, PeerAddress: f.peer, PeerTLS: peerTLS, BroadcastAddress: f.broadcast,
 		BroadcastTCPPort: f.discovery.tcpPort, BroadcastHTTPPort: f.discovery.httpPort, LookupdAddresses: f.discovery.lookupds,
-		TLS: clientTLS, Access: guard, AdminUI: f.ui.open(clientTLS, guard != nil),
+		AllowHosts: f.allowHosts, TLS: clientTLS, Access: guard, AdminUI: f.ui.open(clientTLS, guard != nil),
 		MaxConnections: f.maxConnections, StopGrace: f.stopGrace, FS: dir, Clock: clock, Log: log,
 		Stats: f.statistics, Options: f.options(cmd.Flags()),
 	})

@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -28,7 +27,7 @@ type visitorFlags struct {
 func (f *visitorFlags) define(flags *pflag.FlagSet, prefix string) {
 	f.prefix = prefix
 	flags.StringSliceVar(&f.networks, prefix+"allow-from", nil, "IP `address` or network, besides loopback, that may use the admin UI without an access list; may be repeated")
-	flags.StringSliceVar(&f.hosts, prefix+"allow-host", nil, "host `name`, besides localhost, under which the admin UI is served without an access list; may be repeated")
+	flags.StringSliceVar(&f.hosts, prefix+"allow-host", nil, "public host `name` under which the admin UI is served without an access list; may be repeated")
 }
 
 // config returns a configuration of the UI that has only the settings of these flags.
@@ -44,12 +43,7 @@ func (f *visitorFlags) config() (adminui.Config, error) {
 		}
 		cfg.AllowFrom = append(cfg.AllowFrom, network)
 	}
-	for _, host := range f.hosts {
-		if host == "" || strings.ContainsAny(host, ":/* ") {
-			return cfg, fmt.Errorf("--%sallow-host is %q; it must be a host name without a port or wildcard", f.prefix, host)
-		}
-	}
-	return cfg, nil
+	return cfg, checkHostNames("--"+f.prefix+"allow-host", f.hosts)
 }
 
 // uiFlags holds the broker's flags for the admin UI.
@@ -72,7 +66,7 @@ func (f *uiFlags) check() (err error) {
 
 // open returns the value of server.Config.AdminUI. With hasTokens, the UI passes the visitors'
 // tokens to the other nodes, and does so only over TLS if this node offers HTTPS.
-func (f *uiFlags) open(secure server.TLSConfig, hasTokens bool) func(http.Handler) http.Handler {
+func (f *uiFlags) open(secure server.TLSConfig, hasTokens bool) func(http.Handler, func(*http.Request) bool) http.Handler {
 	if !f.enabled {
 		return nil
 	}
@@ -83,8 +77,8 @@ func (f *uiFlags) open(secure server.TLSConfig, hasTokens bool) func(http.Handle
 	}
 	cfg.Client = &http.Client{Transport: &httpsTransport{next: transport, always: hasTokens && secure.HTTPSAddress != ""}}
 	cfg.BasePath = server.AdminUIPath
-	return func(api http.Handler) http.Handler {
-		cfg.Local = api
+	return func(api http.Handler, knowsHost func(*http.Request) bool) http.Handler {
+		cfg.Local, cfg.KnowsHost = api, knowsHost
 		return adminui.New(cfg)
 	}
 }

@@ -68,6 +68,7 @@ func (f *lookupdFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&c.HTTPAddress, "http-address", "127.0.0.1:4161", "`host:port` to listen on for consumers and tools; port 0 picks a free port")
 	flagsource.ListenAddresses(flags, clientAddressFlags...)
 	flags.StringVar(&c.BroadcastAddress, "broadcast-address", "", "host `name` at which brokers reach the HTTP port (default: this machine's host name, or the IP of a loopback --http-address)")
+	defineAllowHost(flags, &c.AllowHosts)
 	flags.DurationVar(&c.InactiveTimeout, "inactive-producer-timeout", lookupd.DefaultInactiveTimeout, "time without a ping after which a broker is not listed; at most 5s for Pestle's brokers")
 	flags.DurationVar(&c.TombstoneLifetime, "tombstone-lifetime", lookupd.DefaultTombstoneLifetime, "time for which a tombstone hides a broker from the lookups of a topic")
 	flags.IntVar(&c.MaxConnections, "max-connections", lookupd.DefaultMaxConnections, "maximum `number` of connections to each of the two ports")
@@ -84,7 +85,7 @@ func (f *lookupdFlags) define(flags *pflag.FlagSet) {
 
 func (f *lookupdFlags) check() error {
 	c := f.cfg
-	problems := []error{f.log.check(), checkListenAddress("--tcp-address", c.TCPAddress), checkListenAddress("--http-address", c.HTTPAddress)}
+	problems := []error{f.log.check(), checkListenAddress("--tcp-address", c.TCPAddress), checkListenAddress("--http-address", c.HTTPAddress), checkHostNames("--allow-host", c.AllowHosts)}
 	for _, positive := range []struct {
 		flag  string
 		value any

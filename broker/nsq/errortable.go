@@ -36,6 +36,7 @@ var errorTable = []ErrorInfo{
 	{Code: CodeNeedsToken, Status: 401, Meaning: "The request needs a valid token."},
 	{Code: CodeForbidden, Status: 403, Meaning: "The caller lacks the permission."},
 	{Code: "CROSS_SITE", Status: 403, Meaning: "A browser sent the request from another site."},
+	{Code: "UNKNOWN_HOST", Status: 403, Meaning: "The request names a host that needs `--allow-host`."},
 	{Code: "TLS_REQUIRED", Status: 403, Meaning: "The node serves this request only over HTTPS."},
 	{Code: "NOT_FOUND", Status: 404, Meaning: "The route does not exist."},
 	{Code: "TOPIC_NOT_FOUND", Status: 404, Meaning: "The topic does not exist."},

@@ -313,7 +313,7 @@ func TestEveryRouteDeclaresItsPermission(t *testing.T) {
 func TestARouteWithoutARuleIsRefused(t *testing.T) {
 	mux, w := (&httpAPI{cfg: new(testConfig(nil)), listeners: &listeners{}}).newRouter(), httptest.NewRecorder()
 	mux.handle("/new", rule{}, http.NotFoundHandler())
-	if mux.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/new", nil)); w.Code != http.StatusForbidden {
+	if mux.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost/new", nil)); w.Code != http.StatusForbidden {
 		t.Errorf("got status %d", w.Code)
 	}
 }
@@ -503,7 +503,7 @@ func TestARevokedTokenEndsItsBackup(t *testing.T) {
 		g.want("root", "POST /pub?topic=t", strings.Repeat("x", 256<<10), "200")
 	}
 	g.want("root", "POST /pub?topic=t", "the last message", "200")
-	r := httptest.NewRequest(http.MethodGet, "/backup", nil)
+	r := httptest.NewRequest(http.MethodGet, "http://localhost/backup", nil)
 	r.SetBasicAuth("anyone", secretOf("backup"))
 	w := revokingWriter{httptest.NewRecorder(), sync.OnceFunc(func() { g.write(); g.cfg.Access.Poll() })}
 	defer func() {

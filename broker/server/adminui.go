@@ -8,14 +8,14 @@ import (
 // AdminUIPath is the path under which a node serves Config.AdminUI.
 const AdminUIPath = "/admin/"
 
-// addAdminUI puts the admin UI, if there is one, in front of the API of s.http. The UI is public,
-// because it sends its reads and changes through the API, with the visitor's credentials.
+// addAdminUI puts the admin UI, if there is one, in front of the API of s.http. The UI judges its
+// visitors itself, and sends its reads and changes through the API, with the visitor's credentials.
 func (s *Server) addAdminUI() {
 	if s.cfg.AdminUI == nil {
 		return
 	}
 	api := s.http.Handler
-	ui := s.protect(public, s.cfg.AdminUI(api))
+	ui := s.cfg.AdminUI(api, s.knowsHost)
 	s.http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// A program gets nsqd's 404 for the root, and a person is led to the UI.
 		browsing := r.URL.Path == "/" && r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html")

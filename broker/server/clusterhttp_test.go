@@ -53,7 +53,7 @@ func withFakeCore(t *testing.T, reply step.Reply) *fakeCore {
 
 func (f *fakeCore) call(method, path string) (int, string) {
 	w := httptest.NewRecorder()
-	f.http.Handler.ServeHTTP(w, httptest.NewRequest(method, path, nil))
+	f.http.Handler.ServeHTTP(w, httptest.NewRequest(method, "http://localhost"+path, nil))
 	return w.Code, w.Body.String()
 }
 

@@ -17,6 +17,7 @@ import (
 	"pestle/broker/state"
 	"pestle/broker/step"
 	"pestle/internal/brokerapi"
+	"pestle/internal/crosssite"
 )
 
 const (
@@ -46,6 +47,7 @@ type httpAPI struct {
 	limits       nsq.Limits
 	started      time.Time
 	advertised   step.Advertised
+	hosts        crosssite.Hosts // see ownHosts
 	registration *registration
 	catchUp      catchUp
 	caughtUp     atomic.Bool // see awaitCatchUp

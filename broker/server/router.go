@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"pestle/broker/internal/access"
+	"pestle/internal/crosssite"
 )
 
 // scope says on what a route needs its permission.
@@ -108,6 +109,9 @@ func (s *httpAPI) newRouter() *router {
 // ServeHTTP passes a request to its route. Like nsqd, it redirects a request whose path is
 // that of a route followed by a slash.
 func (m *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if !access.Changes(r) { // no other request can be embedded
+		crosssite.ForbidEmbedding(w.Header())
+	}
 	if path, slash := strings.CutSuffix(r.URL.Path, "/"); slash && m.methods[path][r.Method] != nil {
 		if _, pattern := m.mux.Handler(r); pattern == "/" {
 			w.Header().Set("Location", (&url.URL{Path: path, RawQuery: r.URL.RawQuery}).String())
@@ -176,15 +180,10 @@ type call struct {
 }
 
 // admitRequest identifies the client of a request and applies a rule. The identity is nil
-// for a public route, and if the broker has no access control.
+// if the broker has no access control, and may be for a public route.
 func (s *httpAPI) admitRequest(need rule, r *http.Request) (who *access.Identity, err error) {
-	name, reason := "unknown", access.CheckOrigin(r)
-	if reason != nil {
-		err = &httpError{http.StatusForbidden, "CROSS_SITE", reason.Error()}
-	} else if s.cfg.Access != nil && need != public {
-		who, reason = s.cfg.Access.Identify(r.Context(), access.CredentialsOf(r))
-		err = credentialsError(reason)
-	}
+	name := "unknown"
+	who, err, reason := s.identify(need, r)
 	if err == nil {
 		if err = need.check(who, r); err == nil {
 			return who, nil

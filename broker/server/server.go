@@ -30,6 +30,10 @@ type Config struct {
 	// The ports that clients are told to connect to. If 0, they are those of the listeners.
 	BroadcastTCPPort, BroadcastHTTPPort uint16
 
+	// AllowHosts lists the public names, besides the node's own, under which HTTP requests need no
+	// credentials. It may be empty.
+	AllowHosts []string
+
 	LookupdAddresses []string // TCP addresses of the nsqlookupd daemons to register with; may be empty
 
 	// Access identifies clients and holds their permissions. If it is nil, every client may
@@ -54,8 +58,9 @@ type Config struct {
 	// adds nsqlookupd_tcp_addresses.
 	Options map[string]Option
 
-	// AdminUI, if it is not nil, returns the handler of AdminUIPath. It is given the HTTP API.
-	AdminUI func(api http.Handler) http.Handler
+	// AdminUI, if it is not nil, returns the handler of AdminUIPath. It is given the HTTP API, and
+	// a function that reports whether a request names this node.
+	AdminUI func(api http.Handler, knowsHost func(*http.Request) bool) http.Handler
 
 	FS    datadir.FS
 	Clock Clock
@@ -122,6 +127,7 @@ func Open(cfg Config) (*Server, error) {
 	if err := errors.Join(s.advertise(), s.prepareRegistration()); err != nil {
 		return nil, errors.Join(err, s.closeListeners(), lock.Close())
 	}
+	s.hosts = s.ownHosts()
 	if s.poller = poll.New(); s.poller != nil {
 		s.mail.Notify = s.poller.Interrupt
 	}

@@ -12,9 +12,9 @@
 //
 // # Access control
 //
-// Without a token, only requests whose Host header is a loopback name or address are
-// served, so that other websites cannot read the folder through a browser. With a token,
-// any host is accepted and the token is the HTTP basic authentication password. Files other
+// Without a token, only requests whose Host header is an IP address or a private name are
+// served, and other sites may only link to the pages, so that they cannot read the folder
+// through a browser. With a token, any host is accepted and the token is the HTTP basic authentication password. Files other
 // than reports are sent as plain text, because logs contain output of the system under
 // test.
 package site

@@ -3,15 +3,14 @@ package site
 import (
 	"crypto/subtle"
 	"errors"
-	"net"
 	"net/http"
-	"net/netip"
 	"os"
 	"path"
 	"strings"
 	"sync"
 
 	"pestle/campaign/archive"
+	"pestle/internal/crosssite"
 	"pestle/internal/rundir"
 )
 
@@ -27,8 +26,8 @@ type Site struct {
 }
 
 // Open returns a Site for a folder of campaigns and runs. token is the password that
-// visitors must supply. If it is empty, only requests addressed to a loopback host are
-// served.
+// visitors must supply. If it is empty, only requests for an IP address or a private
+// host name are served.
 func Open(folder, token string) (*Site, error) {
 	a, err := archive.Open(folder)
 	if err != nil {
@@ -46,6 +45,11 @@ func (s *Site) Close() error { return errors.Join(s.archive.Close(), s.root.Clos
 
 // ServeHTTP serves the front page, a decision or a file from the folder, after checking access.
 func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	crosssite.ForbidEmbedding(w.Header())
+	if crosssite.IsForeign(r) && !crosssite.IsLink(r) {
+		http.Error(w, "a web page of another site may only link to this server", http.StatusForbidden)
+		return
+	}
 	if !s.admits(r) {
 		if s.token == "" {
 			http.Error(w, "use the host name 127.0.0.1 or localhost; to allow other host names, start pestle serve with PESTLE_TOKEN set", http.StatusForbidden)
@@ -55,7 +59,6 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the token is missing or wrong", http.StatusUnauthorized)
 		return
 	}
-	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-store")
 	if r.URL.Path == "/" {
 		if id := r.URL.Query().Get(decisionParameter); id != "" {
@@ -91,10 +94,5 @@ func (s *Site) admits(r *http.Request) bool {
 		_, password, _ := r.BasicAuth()
 		return subtle.ConstantTimeCompare([]byte(password), []byte(s.token)) == 1
 	}
-	host := r.Host
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-	ip, err := netip.ParseAddr(strings.Trim(host, "[]"))
-	return host == "localhost" || err == nil && ip.IsLoopback()
+	return crosssite.Hosts{}.Include(r)
 }

@@ -132,6 +132,23 @@ func TestOnlyReportsArePages(t *testing.T) {
 	}
 }
 
+func TestOtherSitesMayOnlyLink(t *testing.T) {
+	s, err := site.Open(t.TempDir(), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	for destination, want := range map[string]int{"document": 200, "script": 403, "iframe": 403} {
+		r, w := httptest.NewRequest(http.MethodGet, "http://localhost/", nil), httptest.NewRecorder()
+		r.Header.Set("Sec-Fetch-Site", "cross-site")
+		r.Header.Set("Sec-Fetch-Dest", destination)
+		s.ServeHTTP(w, r)
+		if w.Code != want {
+			t.Errorf("%s: %d, want %d", destination, w.Code, want)
+		}
+	}
+}
+
 // The Host header is checked to prevent DNS rebinding: another site's name could resolve to
 // 127.0.0.1.
 func TestAccessControl(t *testing.T) {

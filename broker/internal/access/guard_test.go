@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -230,37 +229,6 @@ func TestRefusalsAreRateLimited(t *testing.T) {
 	refusals.Add(log, start.Add(refusalWindow), "anonymous", "here", "PUB t", "no")
 	if text := out.String(); strings.Count(text, "\n") != refusalBurst+1 || !strings.HasSuffix(text, "not_logged=5\n") || strings.Contains(text, token) {
 		t.Error(text)
-	}
-}
-
-func TestCrossSiteRequests(t *testing.T) {
-	address := serveHook(t, func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, CheckOrigin(r) == nil) })
-	for _, c := range []struct {
-		method, host, origin, site string
-		want                       bool
-	}{
-		{"POST", "broker.example", "", "", true}, // curl
-		{"POST", "localhost:1", "http://localhost:1", "same-origin", true},
-		{"POST", "127.0.0.1:1", "http://127.0.0.1:1", "", true},
-		{"POST", "127.0.0.1:1", "https://proxy.example", "same-origin", true},
-		{"GET", "localhost:1", "https://other.example", "cross-site", true},
-		{"POST", "localhost:1", "https://other.example", "cross-site", false},
-		{"DELETE", "localhost:1", "http://localhost:2", "same-site", false},
-		{"POST", "localhost:1", "http://other.example", "", false},
-		{"POST", "localhost:1", "null", "", false},
-		{"POST", "other.example:1", "http://other.example:1", "", false}, // DNS rebinding
-	} {
-		r, _ := http.NewRequestWithContext(t.Context(), c.method, "http://"+address, nil)
-		r.Host, r.Header = c.host, http.Header{"Origin": {c.origin}, "Sec-Fetch-Site": {c.site}}
-		resp, err := http.DefaultClient.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		got, _ := io.ReadAll(resp.Body)
-		resp.Body.Close()
-		if string(got) != fmt.Sprint(c.want) {
-			t.Errorf("%+v: allowed is %s", c, got)
-		}
 	}
 }
 

@@ -2,11 +2,13 @@ package access
 
 import (
 	"cmp"
-	"errors"
+	"fmt"
 	"net"
 	"net/http"
-	"net/url"
 	"strings"
+
+	"pestle/internal/certs"
+	"pestle/internal/crosssite"
 )
 
 // CredentialsOf returns the credentials of an HTTP request. The secret is a bearer token, or
@@ -27,27 +29,21 @@ func Changes(r *http.Request) bool {
 	return r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions
 }
 
-// CheckOrigin returns an error if a browser sent a state-changing request on behalf of
-// another site. Other clients send neither Origin nor Sec-Fetch-Site, and always pass.
-func CheckOrigin(r *http.Request) error {
-	var protection http.CrossOriginProtection
-	if protection.Check(r) != nil {
-		return errors.New("a web page of another site may not change the broker; send the request from a server or a command line")
-	}
-	if Changes(r) && rebound(r) {
-		return errors.New("a web page may change a broker on loopback only under the name localhost or an IP address, or through HTTPS")
-	}
-	return nil
+// CrossSiteText is the detail of the error CROSS_SITE.
+const CrossSiteText = "a web page of another site may not use this server; send the request from a server or a command line, or type the address into the browser"
+
+// UnknownHostText returns the detail of the error UNKNOWN_HOST, which names the flag that avoids it.
+func UnknownHostText(r *http.Request, flag string) string {
+	return fmt.Sprintf("the name %.100q is not served, because another site could have pointed it at this machine; use an IP address, or start the server with %s and that name",
+		crosssite.NameOf(r), flag)
 }
 
-// rebound reports whether a request may come from a page whose site has pointed its own DNS
-// name at the loopback address, and so has the same origin as the broker. Such a page uses
-// plain HTTP, over which browsers do not send Sec-Fetch-Site.
-func rebound(r *http.Request) bool {
-	local, _ := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
-	if local == nil || !local.IP.IsLoopback() || r.Header.Get("Origin") == "" || r.Header.Get("Sec-Fetch-Site") != "" {
+// IsCertifiedName reports whether a request came over HTTPS, for a name of the server's
+// certificate. The store may be nil.
+func IsCertifiedName(store *certs.Store, r *http.Request) bool {
+	if r.TLS == nil || store == nil {
 		return false
 	}
-	host := (&url.URL{Host: r.Host}).Hostname()
-	return host != "localhost" && net.ParseIP(host) == nil
+	own := store.Current().Certificate
+	return own != nil && own.Leaf.VerifyHostname(crosssite.NameOf(r)) == nil
 }

@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"pestle/internal/brokerapi"
+	"pestle/internal/crosssite"
 )
 
 // Config configures a Handler. It needs Client, and one of Local, Brokers and Lookupds.
@@ -42,11 +43,13 @@ type Config struct {
 
 	BasePath string // the path under which the UI is served; the default is /
 
-	// AllowFrom lists the networks besides loopback, and AllowHosts the host names besides
-	// localhost, that may use the UI although the brokers have no access list.
+	// AllowFrom lists the networks besides loopback, and AllowHosts the public host names, that may
+	// use the UI although the brokers have no access list.
 	AllowFrom  []netip.Prefix
-	AllowHosts []string
-	// FlagPrefix starts the names of the flags "allow-from" and "allow-host" in messages.
+	AllowHosts crosssite.Hosts
+	// KnowsHost, if it is not nil, reports whether a request has one of the server's own names.
+	KnowsHost func(*http.Request) bool
+	// FlagPrefix starts the name of the flag "allow-from" in messages.
 	FlagPrefix string
 
 	// If AdminUsers is not empty, a change needs one of these names in the header UserHeader.
@@ -100,10 +103,13 @@ func New(cfg Config) *Handler {
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Content-Security-Policy", contentPolicy)
-	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Referrer-Policy", "same-origin")
-	header.Set("Cross-Origin-Resource-Policy", "same-origin")
+	crosssite.ForbidEmbedding(header)
 	header.Set("Cache-Control", "no-store")
+	if refusal := h.checkSite(r); refusal != nil {
+		explain(w, r, refusal)
+		return
+	}
 	switch path, inside := strings.CutPrefix(r.URL.Path, h.base+"/"); {
 	case r.URL.Path == h.base || !inside && r.URL.Path == "/":
 		http.Redirect(w, r, h.base+"/", http.StatusFound)

@@ -5,19 +5,48 @@ import (
 	"html"
 	"net/http"
 	"net/netip"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	"pestle/broker/internal/access"
+	"pestle/internal/crosssite"
 )
 
-// admit returns the reason why a request is refused, or nil if it may be served.
-func (h *Handler) admit(r *http.Request) *apiError {
-	if err := access.CheckOrigin(r); err != nil {
-		return &apiError{http.StatusForbidden, "CROSS_SITE", err.Error()}
+// checkSite returns the reason why a request may be the work of another site, or nil. Any site can
+// make its own name resolve to this machine, and the browser then treats the UI as part of that site.
+func (h *Handler) checkSite(r *http.Request) *apiError {
+	isAPI := strings.HasPrefix(r.URL.Path, h.base+"/api/")
+	if crosssite.IsForeign(r) && (isAPI || !crosssite.IsLink(r)) {
+		return &apiError{http.StatusForbidden, "CROSS_SITE", access.CrossSiteText}
 	}
+	if h.knowsHost(r) {
+		return nil
+	}
+	v := &visit{Handler: h, request: r}
+	addresses, _ := v.seeds() // a directory that fails only shortens the list
+	switch {
+	case !slices.ContainsFunc(addresses, v.protected):
+		return &apiError{http.StatusForbidden, "UNKNOWN_HOST", access.UnknownHostText(r, "--allow-host")}
+	case isAPI && !slices.ContainsFunc(addresses, v.isIdentifiedAt): // the brokers may grant something to anonymous clients
+		return &apiError{http.StatusUnauthorized, "UNAUTHORIZED", "this request needs a valid token; without one, " + access.UnknownHostText(r, "--allow-host")}
+	}
+	return nil
+}
+
+// knowsHost reports whether the request names a host that no other site can have pointed here.
+func (h *Handler) knowsHost(r *http.Request) bool {
+	return h.cfg.AllowHosts.Include(r) || h.cfg.KnowsHost != nil && h.cfg.KnowsHost(r)
+}
+
+// isIdentifiedAt reports whether a broker accepts the visitor's credentials.
+func (v *visit) isIdentifiedAt(address string) bool {
+	var who identity
+	return v.get(address, "/whoami", nil, &who) == nil && who.Kind != "anonymous"
+}
+
+// admit returns the reason why a visitor is refused, or nil if it may be served.
+func (h *Handler) admit(r *http.Request) *apiError {
 	refusal := h.distrust(r)
 	if refusal == nil {
 		return nil
@@ -47,14 +76,8 @@ func (h *Handler) distrust(r *http.Request) *apiError {
 			"The admin UI is served only to this machine, because nothing else would keep a visitor from reading and deleting messages. Your request came %s. "+
 				remedy+"use an SSH tunnel, or trust the address with %sallow-from.", from, h.cfg.FlagPrefix)}
 	}
-	// Any site can make its own name resolve to this machine (DNS rebinding), and the browser
-	// then treats the UI as part of that site. That is impossible with an IP address.
-	host := strings.ToLower(strings.TrimSuffix((&url.URL{Host: r.Host}).Hostname(), "."))
-	if _, err := netip.ParseAddr(host); err != nil && host != "localhost" &&
-		!slices.ContainsFunc(h.cfg.AllowHosts, func(name string) bool { return strings.EqualFold(name, host) }) {
-		return &apiError{http.StatusForbidden, "UNKNOWN_HOST", fmt.Sprintf(
-			"The admin UI is not served under the name %.100q, because another site could have pointed that name at this machine. "+
-				remedy+"open the UI as localhost or by its IP address, or trust the name with %sallow-host.", host, h.cfg.FlagPrefix)}
+	if !h.knowsHost(r) {
+		return &apiError{http.StatusForbidden, "UNKNOWN_HOST", access.UnknownHostText(r, "--allow-host")}
 	}
 	return nil
 }

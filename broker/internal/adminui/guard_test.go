@@ -31,9 +31,14 @@ func TestWhoMayUseTheUI(t *testing.T) {
 	lookupd := startLookupd(t, closed.HTTPAddr())
 	listed := uiFor(adminui.Config{Lookupds: []string{lookupd.address()}})
 	named := uiFor(adminui.Config{AdminUsers: []string{"ops"}, UserHeader: "X-Forwarded-User"}, open.address())
+	anyone := startBroker(t, "anonymous read:*")
+	anyone.post("/topic/create?topic=orders", "")
+	readable := uiFor(adminui.Config{}, anyone.address())
+	link := []string{"Sec-Fetch-Site", "cross-site", "Sec-Fetch-Dest", "document"}
 	const (
-		view  = "GET http://localhost/api/view"
-		pause = "POST http://localhost/api/broker/topic/pause?topic=orders"
+		rebound = "GET http://evil.example/api/view"
+		view    = "GET http://localhost/api/view"
+		pause   = "POST http://localhost/api/broker/topic/pause?topic=orders"
 	)
 	bearer := func(token string) []string { return []string{"Authorization", "Bearer " + token} }
 	for _, c := range []struct {
@@ -48,7 +53,16 @@ func TestWhoMayUseTheUI(t *testing.T) {
 		{"IPv6 loopback", plain, "::1", "GET http://[::1]:4171/", nil, 200, "<title>"},
 		{"another machine", plain, remote, view, nil, 403, "LOOPBACK_ONLY"},
 		{"another machine gets an explanation", plain, remote, "GET http://localhost/", []string{"Accept", "text/html"}, 403, "trust the address with --allow-from.</p>"},
-		{"a health check", plain, remote, "GET http://queues.example/ping", nil, 200, "OK"},
+		{"a health check", plain, remote, "GET http://queues/ping", nil, 200, "OK"},
+		{"a health check under a rebound name", plain, loopback, "GET http://evil.example/ping", nil, 403, "UNKNOWN_HOST"},
+		{"a name of Compose", plain, loopback, "GET http://admin:4171/api/view", nil, 200, `"orders"`},
+		{"a read from another site", plain, loopback, view, []string{"Sec-Fetch-Site", "cross-site"}, 403, "CROSS_SITE"},
+		{"a link to the API", plain, loopback, view, link, 403, "CROSS_SITE"},
+		{"a link to the page", plain, loopback, "GET http://localhost/", link, 200, "<title>"},
+		{"anonymous grants", readable, loopback, view, nil, 200, `"orders"`},
+		{"anonymous grants under a rebound name", readable, loopback, rebound, nil, 401, "--allow-host"},
+		{"an empty token under a rebound name", readable, loopback, rebound, bearer(""), 401, "--allow-host"},
+		{"a token under a public name", readable, remote, rebound, bearer(readerToken), 200, `"orders"`},
 		{"a local proxy", plain, loopback, view, []string{"X-Forwarded-For", remote}, 403, "through a proxy"},
 		{"a forged client address", plain, remote, view, []string{"X-Forwarded-For", loopback}, 403, "LOOPBACK_ONLY"},
 		{"a rebound name", plain, loopback, "GET http://localhost.evil.example:4171/api/view", nil, 403, "UNKNOWN_HOST"},

@@ -115,8 +115,8 @@ func openBroker(t *testing.T, core step.Config, grants string) (*broker, error) 
 	core.FileSize, core.Durability = 1<<20, step.Memory
 	cfg := server.Config{
 		Core: core, TCPAddress: "127.0.0.1:0", HTTPAddress: "127.0.0.1:0", FS: dir, Clock: server.SystemClock(), Log: slog.New(slog.NewTextHandler(&b.log, nil)),
-		AdminUI: func(api http.Handler) http.Handler {
-			return adminui.New(adminui.Config{Local: api, Client: direct.Client(0), BasePath: server.AdminUIPath, Timeout: patience})
+		AdminUI: func(api http.Handler, knowsHost func(*http.Request) bool) http.Handler {
+			return adminui.New(adminui.Config{Local: api, KnowsHost: knowsHost, Client: direct.Client(0), BasePath: server.AdminUIPath, Timeout: patience})
 		},
 	}
 	if len(core.Cluster) > 0 {

@@ -139,6 +139,9 @@ func (v *visit) clientFor(address string, withToken bool) brokerapi.Client {
 // serveLocally passes a request to Config.Local as if the visitor had sent it.
 func (v *visit) serveLocally(req *http.Request) (*http.Response, error) {
 	req.RemoteAddr, req.TLS, req.Host = v.request.RemoteAddr, v.request.TLS, v.request.Host
+	if v.cfg.AllowHosts.Include(req) {
+		req.Host = "localhost" // the API itself may not be served under that name
+	}
 	req.URL.Scheme, req.URL.Host = "", ""
 	w := &recorder{header: http.Header{}, status: http.StatusOK}
 	v.cfg.Local.ServeHTTP(w, req)

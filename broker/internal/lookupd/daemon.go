@@ -39,6 +39,7 @@ type Config struct {
 	TCPAddress        string        // host:port for brokers; port 0 picks a free port
 	HTTPAddress       string        // host:port for consumers and tools; port 0 picks a free port
 	BroadcastAddress  string        // host at which brokers reach the HTTP port; defaults to the host name, or to a loopback HTTPAddress
+	AllowHosts        []string      // public names, besides the daemon's own, under which HTTP is served; may be empty
 	Version           string        // release of nsqlookupd that the daemon reports
 	InactiveTimeout   time.Duration // time without a ping after which a broker is not listed
 	TombstoneLifetime time.Duration
@@ -99,7 +100,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	server := &http.Server{
-		Handler: http.NewCrossOriginProtection().Handler(d.routes()), ErrorLog: slog.NewLogLogger(d.cfg.Log.Handler(), slog.LevelError),
+		Handler: d.refuseOtherSites(d.routes()), ErrorLog: slog.NewLogLogger(d.cfg.Log.Handler(), slog.LevelError),
 		ReadTimeout: readTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes,
 	}
 	var workers sync.WaitGroup

@@ -172,16 +172,32 @@ func TestHTTPAnswersAsNsqlookupd(t *testing.T) {
 	}
 }
 
-func TestOtherSitesCannotChangeTheRegistry(t *testing.T) {
-	d := startDaemon(t, testConfig())
-	r, _ := http.NewRequest(http.MethodPost, "http://"+d.HTTPAddr().String()+"/topic/create?topic=t", nil)
-	r.Header.Set("Sec-Fetch-Site", "cross-site")
-	resp, err := http.DefaultClient.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if resp.Body.Close(); resp.StatusCode != http.StatusForbidden {
-		t.Errorf("status %d", resp.StatusCode)
+func TestOtherSitesCannotUseTheRegistry(t *testing.T) {
+	cfg := testConfig()
+	cfg.AllowHosts = []string{"lookup.example"}
+	d := startDaemon(t, cfg)
+	for _, c := range []struct {
+		method, path, host, site string
+		want                     int
+	}{
+		{"POST", "/topic/create?topic=t", "localhost", "cross-site", 403},
+		{"GET", "/nodes", "localhost", "cross-site", 403},
+		{"GET", "/nodes", "other.example", "", 403},
+		{"POST", "/topic/create?topic=t", "other.example", "same-origin", 403},
+		{"GET", "/nodes", "lookup.example:4161", "", 200},
+		{"GET", "/nodes", "lookupd:4161", "", 200},
+	} {
+		r, _ := http.NewRequest(c.method, "http://"+d.HTTPAddr().String()+c.path, nil)
+		r.Host = c.host
+		r.Header.Set("Sec-Fetch-Site", c.site)
+		resp, err := http.DefaultClient.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+		if resp.StatusCode != c.want {
+			t.Errorf("%+v: status %d", c, resp.StatusCode)
+		}
 	}
 }
 

@@ -7,7 +7,9 @@ import (
 	"net/url"
 	"strings"
 
+	"pestle/broker/internal/access"
 	"pestle/broker/nsq"
+	"pestle/internal/crosssite"
 )
 
 // refusal is an error response, with nsqlookupd's code.
@@ -61,6 +63,23 @@ func (d *Daemon) routes() http.Handler {
 			}
 		default:
 			respond(w, d.handle(x, r))
+		}
+	})
+}
+
+// refuseOtherSites returns a handler that passes on only the requests that no web page of another
+// site can have caused.
+func (d *Daemon) refuseOtherSites(next http.Handler) http.Handler {
+	hosts := append(crosssite.Hosts{d.self.Hostname, d.self.BroadcastAddress, d.cfg.TCPAddress, d.cfg.HTTPAddress}, d.cfg.AllowHosts...)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		crosssite.ForbidEmbedding(w.Header())
+		switch {
+		case crosssite.IsForeign(r):
+			respond(w, refusal{http.StatusForbidden, "CROSS_SITE", access.CrossSiteText})
+		case !hosts.Include(r):
+			respond(w, refusal{http.StatusForbidden, "UNKNOWN_HOST", access.UnknownHostText(r, "--allow-host")})
+		default:
+			next.ServeHTTP(w, r)
 		}
 	})
 }

@@ -55,6 +55,7 @@ CODES = {
     "UNAUTHORIZED": Code(cause=True),
     "FORBIDDEN": Code(cause=True),
     "CROSS_SITE": Code(cause=True),
+    "UNKNOWN_HOST": Code(cause=True),
     "TLS_REQUIRED": Code(cause=True),
     "NOT_FOUND": Code(cause=True),
     "TOPIC_NOT_FOUND": Code(cause=True),

@@ -21,6 +21,7 @@ import (
 	"pestle/faults/clock"
 	"pestle/faults/control"
 	"pestle/faults/disk"
+	"pestle/internal/crosssite"
 )
 
 // Listen listens at host:port, where the host has to be a loopback address or
@@ -55,7 +56,7 @@ func New(d *disk.Dir, c *clock.Clock) http.Handler {
 	mux.HandleFunc("POST /lift", p.lift)
 	mux.HandleFunc("POST /power-loss", p.losePower)
 	mux.HandleFunc("GET /status", p.status)
-	return mux
+	return crosssite.Guard(mux)
 }
 
 func (p *port) impose(w http.ResponseWriter, r *http.Request) {

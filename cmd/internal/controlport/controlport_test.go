@@ -111,7 +111,7 @@ func TestRefusals(t *testing.T) {
 		{"GET", "/", ``, 404, ""},
 	} {
 		w := httptest.NewRecorder()
-		h.ServeHTTP(w, httptest.NewRequest(c.method, c.path, strings.NewReader(c.body)))
+		h.ServeHTTP(w, httptest.NewRequest(c.method, "http://localhost"+c.path, strings.NewReader(c.body)))
 		if w.Code != c.status || !strings.Contains(w.Body.String(), c.why) {
 			t.Errorf("%s %s %.60s: %d %s, want %d with %q", c.method, c.path, c.body, w.Code, w.Body, c.status, c.why)
 		}
@@ -149,7 +149,7 @@ func FuzzImpose(f *testing.F) {
 	h := New(d, c)
 	f.Fuzz(func(t *testing.T, body string) {
 		w := httptest.NewRecorder()
-		h.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/impose", strings.NewReader(body)))
+		h.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "http://localhost/impose", strings.NewReader(body)))
 		if w.Code != http.StatusOK && w.Code != http.StatusBadRequest && w.Code != http.StatusConflict {
 			t.Fatalf("%q: %d %s", body, w.Code, w.Body)
 		}
