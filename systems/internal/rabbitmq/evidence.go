@@ -7,14 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"pestle/systems"
-	"pestle/systems/internal/debian"
 )
 
 // LogPatterns implements systems.LogClassifier.
@@ -66,7 +64,7 @@ func (s *System) Inspect(ctx context.Context, n systems.Node, of systems.Inspect
 			line += fmt.Sprintf(", leader %s, %d of %d members online", cmp.Or(leader, "none"), len(q.Online), len(q.Members))
 		}
 		v.Addf("%s", line)
-		if len(s.Running) == 0 && (q.Type == "quorum" || q.Type == "stream") {
+		if len(s.Running) == 0 && s.cluster != nil && (q.Type == "quorum" || q.Type == "stream") {
 			errs = append(errs, s.inspectMember(ctx, n, q, &v))
 		}
 	}
@@ -137,8 +135,8 @@ func (s *System) memberStatus(ctx context.Context, n systems.Node, q inspectedQu
 	program := fmt.Sprintf(`Text = fun(X) when is_binary(X); is_atom(X) -> io_lib:format("~s", [X]); (X) -> io_lib:format("~w", [X]) end,
 lists:flatten([[[[Text(K), "=", Text(V), "|"] || {K, V} <- Row], ";"] || Row <- rabbit_%s_queue:status(<<"/">>, <<%s>>)]).
 `, q.Type, name)
-	cmd := exec.CommandContext(ctx, filepath.Join(root, erlang, "bin/erl_call"), "-R", "-c", "PESTLE", "-address", net.JoinHostPort(hostOf(n), distribution(n)), "-e")
-	cmd.Stdin, cmd.Env = strings.NewReader(program), append(os.Environ(), debian.Libraries(root))
+	cmd := exec.CommandContext(ctx, filepath.Join(root, erlang, "bin/erl_call"), "-R", "-address", net.JoinHostPort(hostOf(n), distribution(n)), "-e")
+	cmd.Stdin, cmd.Env = strings.NewReader(program), environment(root, n, s.cluster.Site())
 	output, err := cmd.CombinedOutput()
 	members := parseMembers(string(output))
 	if err != nil || members == nil {
