@@ -371,7 +371,7 @@ func (f campaignFlags) resumeCommand(args []string) string {
 	if f.world != "" {
 		line += " --world " + f.world
 	}
-	for _, s := range f.set {
+	for _, s := range scenarios.SealSettings(f.set) {
 		line += " --set " + format.Quoted(s)
 	}
 	if f.subject != "" {
