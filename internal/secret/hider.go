@@ -21,11 +21,13 @@ type Known struct {
 //
 //	secret                                 is replaced
 //	hunter2, correct-horse-battery         everywhere
-//	swordfish, abc, 4711                   in quoted text, as a whole word
+//	swordfish, top-secret                  in quoted text
+//	sesame, abc, 4711                      in quoted text, as a whole word
 //	200, or a public word such as "guest"  after the name or flag that marked it
 type Hider struct {
 	distinctive []string        // in each spelling
 	escaped     []escapedSecret // the distinctive ones that have punctuation
+	unusual     []string        // in each spelling
 	ordinary    []string        // in each spelling
 	marked      []markedSecret
 }
@@ -39,6 +41,7 @@ type markedSecret struct {
 const (
 	minWord        = 3  // a shorter secret is hidden only where it is marked
 	minDistinctive = 6  // a shorter secret, or start of one, occurs in other text by chance
+	minUnusual     = 8  // a shorter word is often part of a longer one
 	minPhrase      = 16 // a shorter phrase of plain words may be one of Pestle's own
 
 	// commonWords has the default passwords of servers, and the words by which Pestle reads a log.
@@ -50,6 +53,8 @@ var (
 	plainWords = regexp.MustCompile(`^([a-z]+|[0-9]+)([ _:.-]+([a-z]+|[0-9]+))*$`)
 	statusCode = regexp.MustCompile(`^\d{3}$`)
 	messageID  = regexp.MustCompile(`^producer-\d+-\d+$`)
+	// partOfID matches what may occur in the id of a message, in any of its forms.
+	partOfID = regexp.MustCompile(`^(p?r?o?d?u?c?e?r-)?[0-9a-f-]*$`)
 	// endsEscape matches text whose last letter or digit belongs to an escape, and not to a word.
 	endsEscape = regexp.MustCompile(`(\\[nrt]|\\u[[:xdigit:]]{4}|%[[:xdigit:]]{2}|\x1b\[[\d;]*m)$`)
 )
@@ -78,6 +83,7 @@ func NewHider(secrets []Known, public string) *Hider {
 		}
 	}
 	h.distinctive = longestFirst(h.distinctive)
+	h.unusual = longestFirst(h.unusual)
 	h.ordinary = longestFirst(h.ordinary)
 	return h
 }
@@ -89,13 +95,15 @@ func (h *Hider) add(value, public string) {
 		if !strings.Contains(public, value) && !slices.Contains(h.distinctive, value) {
 			h.addDistinctive(value)
 		}
+	case len(value) >= minUnusual && !partOfID.MatchString(value+"-") && !strings.Contains(public, value):
+		h.unusual = slices.Concat(h.unusual, spellings(value), inBase64(value))
 	case len(occurrences(public, value, isInWord)) == 0:
 		h.ordinary = append(h.ordinary, spellings(value)...)
 	}
 }
 
 func (h *Hider) addDistinctive(value string) {
-	h.distinctive = append(h.distinctive, spellings(value)...)
+	h.distinctive = slices.Concat(h.distinctive, spellings(value), inBase64(value))
 	if e, needed := newEscapedSecret(value); needed {
 		h.escaped = append(h.escaped, e)
 	}
@@ -103,7 +111,7 @@ func (h *Hider) addDistinctive(value string) {
 
 // IsEmpty reports whether h changes no text.
 func (h *Hider) IsEmpty() bool {
-	return h == nil || len(h.distinctive)+len(h.ordinary)+len(h.marked) == 0
+	return h == nil || len(h.distinctive)+len(h.unusual)+len(h.ordinary)+len(h.marked) == 0
 }
 
 // mayBeIn reports whether text has a secret, or the start of one that may have been cut.
@@ -153,6 +161,9 @@ type span struct{ start, end int }
 // find returns the places of all secrets, in order. joins says which bytes continue a word.
 func (h *Hider) find(text string, joins func(byte) bool) []span {
 	found := append(h.findDistinctive(text), h.findMarked(text)...)
+	for _, word := range h.unusual {
+		found = append(found, occurrences(text, word, joinsNothing)...)
+	}
 	for _, word := range h.ordinary {
 		found = append(found, occurrences(text, word, joins)...)
 	}
@@ -176,13 +187,15 @@ func (h *Hider) findMarked(text string) (found []span) {
 
 func (h *Hider) findDistinctive(text string) (found []span) {
 	for _, spelling := range h.distinctive {
-		found = append(found, occurrences(text, spelling, func(byte) bool { return false })...)
+		found = append(found, occurrences(text, spelling, joinsNothing)...)
 	}
 	for _, e := range h.escaped {
 		found = append(found, e.find(text)...)
 	}
 	return found
 }
+
+func joinsNothing(byte) bool { return false }
 
 // isInWord reports whether a byte continues a word. A hyphen does, as in a message's id or a UUID.
 func isInWord(c byte) bool {

@@ -27,8 +27,10 @@ func TestASecretNeedsTheMoreContextTheMoreOrdinaryItIs(t *testing.T) {
 	const ids = "producer-1-12 1000012 00000000-0001-4000-8000-000000000012"
 	for _, c := range []struct{ variable, text, quoted, own string }{
 		{"DB_PW=hunter2", "xhunter2x", "xREDACTEDx", "xREDACTEDx"},
-		{"DB_PW=swordfish", `swordfish, swordfishes\nswordfish`, `REDACTED, swordfishes\nREDACTED`, ""},
-		{"DB_PW=swordfish", "\x1b[31mswordfish pw%3Dswordfish", "\x1b[31mREDACTED pw%3DREDACTED", ""},
+		{"DB_PW=swordfish", "pw_swordfish-1 YTpzd29yZGZpc2g=", "pw_REDACTED-1 YTpREDACTEDg=", ""},
+		{"DB_PW=sesame", `sesame, sesames\nsesame`, `REDACTED, sesames\nREDACTED`, ""},
+		{"DB_PW=4000-8000", ids, ids, ""},
+		{"DB_PW=sesame", "\x1b[31msesame pw%3Dsesame", "\x1b[31mREDACTED pw%3DREDACTED", ""},
 		{"DB_PW=1", "DB_PW=1 exit status 1 " + ids, "DB_PW=REDACTED exit status 1 " + ids, "DB_PW=REDACTED exit status 1 " + ids},
 		{"DB_PW=x7q", "x7q x7qr", "REDACTED x7qr", ""},
 		{"AUTHORIZATION=Basic YWJjOmRlZg==", "Basic YWJjOmRlZg==", "Basic REDACTED", "Basic REDACTED"},
@@ -129,8 +131,8 @@ func TestATokenIsKnownByItsIssuersPrefix(t *testing.T) {
 }
 
 func TestAWriterHidesASecretHoweverItIsSplit(t *testing.T) {
-	h := hiderOf("A_PW=zq9-first", "B_PW=swordfish", "C_PW=k7", "D_PW=zq9-first-and-more")
-	pieces := []string{"zq9-first", "zq9-first-and-more", "swordfish", "C_PW=k7", "k7", "sword", "producer-1-2", "swordfishes"}
+	h := hiderOf("A_PW=zq9-first", "B_PW=swordfish", "E_PW=sesame", "C_PW=k7", "D_PW=zq9-first-and-more")
+	pieces := []string{"zq9-first", "zq9-first-and-more", "swordfish", "C_PW=k7", "k7", "sword", "producer-1-2", "swordfishes", "sesame", "sesames"}
 	rapid.Check(t, func(t *rapid.T) {
 		text := ""
 		for _, piece := range rapid.SliceOfN(rapid.SampledFrom(pieces), 1, 8).Draw(t, "pieces") {

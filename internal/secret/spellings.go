@@ -14,14 +14,10 @@ import (
 
 // This file knows how programs encode a secret when they print it.
 
-// spellings returns a secret as it is most often written: plainly, in JSON, in a URL and in base64.
+// spellings returns a secret as it is most often written: plainly, in JSON and in a URL.
 func spellings(secret string) []string {
 	inJSON, _ := json.Marshal(secret) // a string always encodes
-	list := []string{secret, string(inJSON[1 : len(inJSON)-1]), url.QueryEscape(secret), url.PathEscape(secret)}
-	if IsDistinctive(secret) {
-		list = append(list, inBase64(secret)...)
-	}
-	return list
+	return []string{secret, string(inJSON[1 : len(inJSON)-1]), url.QueryEscape(secret), url.PathEscape(secret)}
 }
 
 // inBase64 returns the characters that depend only on a secret, for each of its three alignments

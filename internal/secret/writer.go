@@ -2,6 +2,7 @@ package secret
 
 import (
 	"io"
+	"slices"
 	"strings"
 )
 
@@ -26,7 +27,7 @@ type Writer struct {
 func (h *Hider) Writer(w io.Writer) *Writer {
 	writer := &Writer{to: w, hider: h}
 	if !h.IsEmpty() {
-		writer.starts = append(append(writer.starts, h.distinctive...), h.ordinary...)
+		writer.starts = slices.Concat(h.distinctive, h.unusual, h.ordinary)
 	}
 	return writer
 }
