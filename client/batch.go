@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +17,8 @@ import (
 //	}
 //	return batch.Wait(ctx)
 type Batch struct {
-	client *Client
+	client  *Client
+	creator *awaited // nil unless a handler has called NewBatch
 
 	mu      sync.Mutex    // no other lock is taken under it
 	pending int           // the publishes that have no result, or whose callbacks have yet to return
@@ -25,7 +27,7 @@ type Batch struct {
 }
 
 // NewBatch returns an empty batch. It sends nothing, and a batch needs no closing.
-func (c *Client) NewBatch() *Batch { return &Batch{client: c} }
+func (c *Client) NewBatch() *Batch { return &Batch{client: c, creator: awaitedOfGoroutine()} }
 
 // PublishAsync is like Client.PublishAsync, but adds the publish to the batch. Every failure counts
 // for Wait, even if this call returns it or done receives it. The callback may be nil, and must not call Wait.
@@ -49,6 +51,9 @@ func (b *Batch) Wait(ctx context.Context) error {
 	for {
 		idle, err := b.state()
 		if idle == nil {
+			if err != nil {
+				b.markSeen(ctx)
+			}
 			return err
 		}
 		if ctx.Err() != nil {
@@ -59,6 +64,11 @@ func (b *Batch) Wait(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	}
+}
+
+// markSeen notes that the handler which waits has got the batch's failure.
+func (b *Batch) markSeen(ctx context.Context) {
+	cmp.Or(awaitedOfCaller(ctx), b.creator).markSeen(b)
 }
 
 // state returns a channel to wait for while publishes are pending, or else the batch's result.

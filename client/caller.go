@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"runtime"
+	"slices"
 	"sync"
 )
 
@@ -38,4 +39,9 @@ func goroutineID() string {
 	line := make([]byte, 32)
 	id, _, _ := bytes.Cut(bytes.TrimPrefix(line[:runtime.Stack(line, false)], []byte("goroutine ")), []byte(" "))
 	return string(id)
+}
+
+// isInCallback reports whether the caller runs a callback of any client.
+func isInCallback() bool {
+	return slices.ContainsFunc(listOpenClients(), func(c *Client) bool { return c.roles.ofCaller() == runsCallbacks })
 }

@@ -18,6 +18,9 @@ const (
 // result has no effect. A panic is logged, and counts as an error. After a lost lease, nil finishes
 // nothing if the handler has used its context, or has learnt of the loss from the Delivery.
 //
+// A finish or a rejection first waits for the handler's asynchronous publishes, also those of a
+// Batch. If one has failed, and no callback, Wait or Flush has told the handler, the message is retried.
+//
 // Its context has the values of the one given to Consume, and the message's trace. It ends, with
 // the cause ErrLeaseLost, when the lease ends without an answer or a shutdown gives up the handler.
 // It does not end when the handler returns, so PublishAsync may use it. At the latest, it ends
@@ -111,6 +114,11 @@ func (ch Channel) setPaused(paused bool) {
 	})
 }
 
+// retryDelay returns the delay after a failure, on a channel without a policy.
+func (d *Delivery) retryDelay() time.Duration {
+	return backoff(firstRequeueDelay, max(0, d.Attempts-1), maxRequeueDelay)
+}
+
 // answerWith turns a handler's result into an answer. After ErrLeaseLost nothing is left to do:
 // the handler has answered, or the loss has been reported.
 func answerWith(d *Delivery, result error) {
@@ -118,12 +126,12 @@ func answerWith(d *Delivery, result error) {
 		d.finishImplicitly()
 		return
 	}
-	delay := backoff(firstRequeueDelay, max(0, d.Attempts-1), maxRequeueDelay)
+	delay := d.retryDelay()
 	var wait postponement
 	var refusal error
 	switch {
 	case errors.As(result, new(rejection)):
-		refusal = d.Reject(result.Error())
+		refusal = d.reject(result.Error())
 	case errors.As(result, &wait):
 		delay = time.Duration(wait)
 		refusal = d.Postpone(delay)

@@ -219,7 +219,7 @@ func TestAHandlerMayCloseItsClient(t *testing.T) {
 		want(w, "whether Consume has returned before the last publish", len(result) > 0, false)
 		publishing.refuse(last, nsq.CodePubFailed, "TOPIC_NOT_FOUND")
 		wantError(w, await(w, result), ErrClosed, ErrNotStored)
-		want(w, "the finished messages", w.Stats().Finished, 1)
+		want(w, "the retried messages", w.Stats().Retried, 1)
 		want(w, "the wait", time.Since(began), 0)
 	})
 }

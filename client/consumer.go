@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"runtime/debug"
@@ -89,6 +90,8 @@ func (c *consumer) startHandlers() {
 // work handles deliveries for as long as one may start.
 func (c *consumer) work(ctx context.Context, d *Delivery) {
 	defer c.client.roles.assume(runsHandlers)()
+	running, leave := becomeWorker()
+	defer leave()
 	defer func() {
 		if d == nil {
 			return
@@ -97,6 +100,7 @@ func (c *consumer) work(ctx context.Context, d *Delivery) {
 		go c.work(c.conclude(d, errNoResult))
 	}()
 	for d != nil {
+		running.Store(&d.outputs.awaited)
 		ctx, d = c.conclude(d, c.handler(WithTrace(ctx, d.Trace()), d))
 	}
 }
@@ -104,10 +108,14 @@ func (c *consumer) work(ctx context.Context, d *Delivery) {
 // conclude answers a delivery whose handler has ended, and takes the next. It leaves the handler's
 // context alone, because the handler's asynchronous publishes may depend on it.
 func (c *consumer) conclude(d *Delivery, result error) (context.Context, *Delivery) {
+	d.outputs.ended.Store(true)
+	d.outputs.awaited.close()
+	if result == nil || errors.As(result, new(rejection)) { // after any other answer, the message comes again
+		result = cmp.Or(d.awaitOutputs(true), result)
+	}
 	if c.ctx.Err() != nil {
 		d.from.change(c.updateCredit) // or the answer would make room for another message
 	}
-	d.outputs.ended.Store(true)
 	answerWith(d, result)
 	c.Lock()
 	defer c.Unlock()

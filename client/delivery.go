@@ -1,6 +1,7 @@
 package client
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -65,8 +66,39 @@ func newDelivery(l *lease, n *nsq.Notice) *Delivery {
 
 // Finish removes the message from its channel. It does not wait for the broker. After the lease has
 // expired, the broker decides whether it is too late, and Stats.LateAnswers counts the refusals.
+//
+// In a Handler, it first waits for the handler's asynchronous publishes. After a failure that the
+// handler has not looked at, it retries the message and returns that failure. In a callback of
+// PublishAsync, which must not wait, it returns nil and leaves that wait to another goroutine.
 func (d *Delivery) Finish() error {
-	return d.answerNow(finished, func(c *nsq.Client) { c.Finish(d.id) })
+	return d.afterOutputs(func() error { return d.answerNow(finished, func(c *nsq.Client) { c.Finish(d.id) }) })
+}
+
+// afterOutputs gives an answer that removes the message, unless an output of its handler is missing.
+func (d *Delivery) afterOutputs(answer func() error) error {
+	if d.context == nil {
+		return answer()
+	}
+	conclude := func() error {
+		if err := d.awaitOutputs(false); err != nil {
+			answerWith(d, err)
+			return err
+		}
+		return answer()
+	}
+	if pending, _ := d.outputs.awaited.state(false); pending != nil && isInCallback() {
+		go func() { _ = conclude() }() // a failure is logged
+		return nil
+	}
+	return conclude()
+}
+
+// awaitOutputs waits for the publishes of the delivery's handler, and returns an error if the message must come again.
+func (d *Delivery) awaitOutputs(withCallbacks bool) error {
+	if err := d.outputs.awaited.wait(d.context.Context, withCallbacks); err != nil {
+		return fmt.Errorf("a publish of the handler is not known to be stored: %w", err)
+	}
+	return nil
 }
 
 // Retry counts a failure, and has the message delivered again after the delay. The channel's policy,
@@ -83,8 +115,13 @@ func (d *Delivery) Postpone(delay time.Duration) error {
 
 // Reject makes the message a dead letter, with the first 1,024 bytes of the reason in its header
 // dead-letter-error. It waits for the node's response, and fails if the channel has no dead-letter
-// topic. After any error except ErrLeaseLost, the message still needs an answer.
+// topic. After any error except ErrLeaseLost, the message still needs an answer. In a Handler, it first
+// waits for the handler's asynchronous publishes, and may retry the message instead, as Finish does.
 func (d *Delivery) Reject(reason string) error {
+	return d.afterOutputs(func() error { return d.reject(reason) })
+}
+
+func (d *Delivery) reject(reason string) error {
 	reason = strings.ToValidUTF8(reason[:min(len(reason), nsq.MaxReason)], "?")
 	return d.answerAndWait(rejected, nsq.CapReject, "REJECT", func(c *nsq.Client) { c.Reject(d.id, reason) })
 }

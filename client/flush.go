@@ -24,6 +24,15 @@ func (c *Client) Flush(ctx context.Context) error {
 	if err := c.publisher.flush(ctx); err != nil {
 		return err
 	}
+	err := f.take(ctx, before)
+	if err != nil {
+		awaitedOfCaller(ctx).markSeen(nil)
+	}
+	return err
+}
+
+// take returns the result of a Flush, which began when before was the latest failure.
+func (f *failures) take(ctx context.Context, before *error) error {
 	latest := f.latest.Load()
 	if latest == nil {
 		return nil
@@ -93,6 +102,7 @@ type outputs struct {
 	began    uint64       // the moment at which the application got the message
 	unstored atomic.Int64 // calls of PublishAsync with the handler's context that have no receipt
 	ended    atomic.Bool  // the handler has returned
+	awaited  awaited
 }
 
 // mayBeIncomplete reports whether a publish that may be among the outputs is not known to be stored.

@@ -47,6 +47,12 @@ func (pub *publisher) decide(p *publish, reason error) {
 		if p.err == nil && p.owner != nil {
 			p.owner.unstored.Add(-1)
 		}
+		if p.callback == nil {
+			p.awaited.noteOutcome(p.batch, p.err)
+			p.awaited.noteReport()
+		} else {
+			p.awaited.noteOutcome(p.batch, nil)
+		}
 		switch {
 		case p.callback != nil:
 		case p.batch != nil:
@@ -68,6 +74,7 @@ func (pub *publisher) runCallbacks(p *publish) {
 	for p != nil {
 		if p.callback != nil {
 			p.callback(p.receipt, p.err)
+			p.awaited.noteReport()
 			if p.batch != nil {
 				p.batch.settle(p.err)
 			}

@@ -57,6 +57,9 @@ func (c *Client) Publish(ctx context.Context, m Message) (Receipt, error) {
 // Unless PublishAsync returns an error, it passes the result to done exactly once. Callbacks run
 // one at a time, and must not wait for another publish or Flush. If done is nil, a failure
 // is logged, and Flush returns it. To wait for certain publishes, use a Batch.
+//
+// If a Handler calls it, or it has a running handler's context, the answer to that delivery waits
+// for the result.
 func (c *Client) PublishAsync(ctx context.Context, m Message, done func(Receipt, error)) error {
 	return c.submitAsync(&publish{ctx: ctx, callback: done}, &m)
 }
@@ -66,7 +69,21 @@ func (c *Client) submitAsync(p *publish, m *Message) error {
 	if p.owner != nil {
 		p.owner.unstored.Add(1)
 	}
-	return c.submit(p, m)
+	if a := awaitedOfCaller(p.ctx); a.add() {
+		p.awaited = a
+	} else if p.batch != nil && p.batch.creator.add() {
+		p.awaited = p.batch.creator
+	}
+	err := c.submit(p, m)
+	if err != nil { // it was not accepted
+		var unseen error
+		if p.batch != nil { // whose caller may leave all errors to Wait
+			unseen = err
+		}
+		p.awaited.noteOutcome(p.batch, unseen)
+		p.awaited.noteReport()
+	}
+	return err
 }
 
 // submit validates a message, starts its publish, and waits until the caller may return.
@@ -192,6 +209,7 @@ type publish struct {
 	async        bool
 	moment       uint64     // of the call of PublishAsync
 	owner        *outputs   // nil unless PublishAsync had the context of a running handler
+	awaited      *awaited   // nil unless the answer to a delivery waits for it
 	batch        *Batch     // nil unless it was published through one
 	returned     chan error // receives what Publish or PublishAsync returns
 	callback     func(Receipt, error)

@@ -1,6 +1,7 @@
 """A delivered message and the ways to answer it."""
 
 import asyncio
+import copy
 from typing import Self
 
 from . import _handling
@@ -16,6 +17,7 @@ class Delivery(wire.Message):
 
     "async with delivery:" finishes the message at the end of the block, and obeys Reject and
     Postpone. After any other exception it retries the message, and lets the exception pass.
+    A finish or a rejection waits for the block's submits, and becomes a retry if one has failed unseen.
     """
 
     def __init__(self, leases: Leases, cluster: str, frame: bytes) -> None:
@@ -39,8 +41,14 @@ class Delivery(wire.Message):
         return is_lost
 
     async def finish(self) -> None:
-        """Report success. It does not wait for the broker, and a failover can still repeat the message."""
+        """Report success. It does not wait for the broker, and a failover can still repeat the message.
+
+        In a handler or block, it first waits for that code's submits. After a failure that the code
+        has not looked at, it retries the message and raises that failure.
+        """
         self._lease.connection.shared.check_caller()
+        if failure := await self._retry_if_output_is_missing():
+            raise failure
         if not self._lease.finish():
             self._check_lease()
         await self._share_loop()
@@ -55,8 +63,31 @@ class Delivery(wire.Message):
         await self._confirm("postponed", f"POSTPONE {self._lease.id} {wire.milliseconds('delay', delay)}\n".encode())
 
     async def reject(self, reason: str = "") -> None:
-        """Make the message a dead letter. Without a dead-letter topic, it raises Error and keeps the lease."""
-        await self._confirm("rejected", wire.encode_reject(self._lease.id, reason))
+        """Make the message a dead letter. Without a dead-letter topic, it raises Error and keeps the lease.
+
+        It first waits for the submits of a handler or block, as finish() does.
+        """
+        command = wire.encode_reject(self._lease.id, reason)
+        self._lease.connection.shared.check_caller()
+        if failure := await self._retry_if_output_is_missing():
+            raise failure
+        await self._confirm("rejected", command)
+
+    async def _retry_if_output_is_missing(self, ended: bool = False) -> Error | None:
+        """Wait for the handler's publishes. After a failure that it has not looked at, retry and return that."""
+        lease = self._lease
+        if not lease.blocks or (lease.state != "handling" and not lease.may_finish):
+            return None
+        blocks = lease.blocks[-1:] if ended else lease.blocks.copy()
+        await asyncio.sleep(0)  # A publish that was just passed to create_task() has yet to start.
+        for block in blocks:
+            block.outputs.closed |= ended
+            if failure := await block.outputs.find_unseen_failure():
+                log.error("retrying message %s, because a publish of its handler has failed: %s", self.id, failure)
+                lease.may_finish = False
+                lease.retry()
+                return copy.copy(failure)
+        return None
 
     async def extend(self) -> None:
         """Restart the message timeout. The client does this by itself, unless auto_extend is off."""
@@ -117,6 +148,8 @@ class Delivery(wire.Message):
         if raised is not None:
             lease.may_finish = False
         try:
+            if (raised is None or isinstance(raised, Reject)) and not await self._await_outputs():
+                return raised is not None
             if raised is None:
                 if not self._may_have_given_up():
                     lease.finish()
@@ -130,6 +163,15 @@ class Delivery(wire.Message):
             return False
         finally:
             lease.blocks.pop().end()
+
+    async def _await_outputs(self) -> bool:
+        """Report whether the ended handler's publishes allow its message to leave the channel."""
+        try:
+            return not await self._retry_if_output_is_missing(ended=True)
+        except asyncio.CancelledError:
+            self._lease.may_finish = False
+            self._lease.give_back("its handler was interrupted")
+            raise
 
     def _may_have_given_up(self) -> bool:
         """Report whether the handler has learnt of a loss, from the delivery or by being cancelled."""

@@ -7,6 +7,8 @@ from collections.abc import Callable, Mapping
 from contextvars import ContextVar
 from weakref import ref
 
+from ._outputs import Outputs
+
 moments = itertools.count(1)  # It orders events, even within one tick of a clock.
 
 
@@ -33,13 +35,14 @@ class Handlers:
 class Handling:
     """One run of a handler. Creating it, on any thread, makes it current for the caller and its new tasks."""
 
-    __slots__ = ("__weakref__", "_handlers", "delivered", "headers", "on_end", "outer", "task")
+    __slots__ = ("__weakref__", "_handlers", "delivered", "headers", "on_end", "outer", "outputs", "task")
 
     def __init__(self, handlers: Handlers, headers: Mapping[str, str], delivered: int) -> None:
         self._handlers, self.headers = handlers, headers
         self.outer: Handling | None = current.get()
         self.delivered = delivered  # the moment at which the application got the message
         self.on_end: list[Callable[[], None]] = []
+        self.outputs = Outputs()
         task = find_task()
         self.task = ref(task) if task else None
         handlers.running.add(self)
@@ -57,6 +60,7 @@ class Handling:
         return handling is other
 
     def end(self) -> None:
+        self.outputs.closed = True
         self._handlers.running.discard(self)
         self._handlers.ended.set()
         while self.on_end:
@@ -75,6 +79,20 @@ def list_running() -> list[Handling]:
             running.append(handling)
         handling = handling.outer
     return running
+
+
+def list_outputs() -> list[Outputs]:
+    """Return the publishes of the caller's handlers and blocks, which a new publish joins."""
+    return [handling.outputs for handling in list_running() if not handling.outputs.closed]
+
+
+def find_child_task() -> asyncio.Task[object] | None:
+    """Return the current task if a handler has started it."""
+    handling = current.get()
+    if not handling or calling_thread.get():
+        return None
+    task = asyncio.current_task()
+    return None if handling.task and handling.task() is task else task
 
 
 def is_alive(caller: object) -> bool:

@@ -5,10 +5,10 @@ import contextlib
 import copy
 import hashlib
 from collections import deque
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Generator, Iterable, Mapping
 from dataclasses import dataclass
 from functools import partial
-from typing import Literal
+from typing import Any, Literal
 
 from . import _trace as trace
 from . import _wire as wire
@@ -17,8 +17,10 @@ from ._busy import BUSY, time_for_retry
 from ._connection import DENIALS, Connection
 from ._errors import Error, NotStored, OutcomeUnknown, log, look_up
 from ._failures import Failures, Submit
+from ._handling import find_child_task, list_outputs
 from ._link import Link, backoff, explain
 from ._options import PublishOptions, check_range
+from ._outputs import Output
 from ._shared import Shared
 from ._tally import Tally
 from ._turn import Turn
@@ -42,6 +44,53 @@ class _Outcome(asyncio.Future[wire.Receipt]):
         return cancelled
 
 
+class _WatchedOutcome(_Outcome):
+    """The future of a handler's submit. It notes when the program looks at its result."""
+
+    output: Output
+
+    def result(self) -> wire.Receipt:
+        self.output.seen |= self.done()
+        return super().result()
+
+    def exception(self) -> BaseException | None:
+        self.output.seen |= self.done()
+        return super().exception()
+
+    def __await__(self) -> Generator[Any, None, wire.Receipt]:
+        try:
+            return (yield from super().__await__())
+        finally:
+            self.output.seen |= self.done()
+
+
+def peek_error(outcome: asyncio.Future[wire.Receipt]) -> BaseException | None:
+    """Return the error of a decided publish, which does not count as the program's look at it."""
+    return asyncio.Future.exception(outcome)
+
+
+def mark_seen(outcome: asyncio.Future[wire.Receipt]) -> None:
+    """Note that the program has looked at a copy of a result. Any thread may call it."""
+    if isinstance(outcome, _WatchedOutcome):
+        outcome.output.seen = True
+
+
+def _create_outcome(
+    loop: asyncio.AbstractEventLoop, is_submit: bool, tally: Tally | None
+) -> tuple[_Outcome, Output | None]:
+    """Return the future of a new publish, and its record if the answer to a delivery must wait for it."""
+    task = None if is_submit else find_child_task()
+    owners = tally.list_owners() if tally else list_outputs() if is_submit or task else []
+    if not owners:
+        return _Outcome(loop=loop), None
+    output = Output(owners, tally, task)
+    if task:
+        return _Outcome(loop=loop), output
+    outcome = _WatchedOutcome(loop=loop)
+    outcome.output = output
+    return outcome, output
+
+
 @dataclass(eq=False, slots=True)
 class Publish:
     heads: list[tuple[bytes, int]]  # from encode_publish(): with the inherited trace, if any, and without it
@@ -53,6 +102,7 @@ class Publish:
     outcome: _Outcome
     submit: Submit | None  # flush() does not report the failure of a publish(), or of a batch
     tally: Tally | None  # of its batch
+    output: Output | None  # None unless the answer to a delivery waits for it
     stage: Literal["wants room", "queued", "offline", "sent", "backing off", "over"] = "wants room"
     admission: asyncio.Future[bool] | None = None  # tells a waiting submit() whether it is accepted
     held_up: bool = False
@@ -117,7 +167,8 @@ class Publisher:
             links = [self._clusters[cluster := choose_cluster(self._clusters, text)]]
         order, share = None if key is None else (topic, key), self._buffer.share_of((topic, cluster))
         submit = self._failures.note_submit(submitter) if submitter else None
-        publish = Publish(heads, body, links, order, bool(once), share, _Outcome(loop=loop), submit, tally)
+        outcome, output = _create_outcome(loop, bool(submit or tally), tally)
+        publish = Publish(heads, body, links, order, bool(once), share, outcome, submit, tally, output)
         if tally:
             tally.pending.add(publish.outcome)
         publish.outcome.on_cancel = partial(self._give_up, publish, "cancelled")
@@ -232,6 +283,8 @@ class Publisher:
         if self._decide(publish):
             self._stats.published += 1
             publish.outcome.set_result(receipt)
+            if publish.output:
+                publish.output.decide(None)
         self._retire(publish)
 
     def _fail_attempt(self, publish: Publish, link: Link[Connection], connection: Connection, error: Error) -> None:
@@ -285,10 +338,13 @@ class Publisher:
         error = kind(f"the message {outcome} stored: {cause}", cause.code, cause.retryable)
         if publish.tally:
             publish.tally.add(error)
+        if publish.output:
+            publish.output.seen |= publish.outcome.cancelled()  # The program knows what it has cancelled.
+            publish.output.decide(error)
         if publish.outcome.cancelled():
             return
         publish.outcome.set_exception(error)
-        publish.outcome.exception()  # Otherwise asyncio would log it again.
+        peek_error(publish.outcome)  # Otherwise asyncio would log it again.
         if publish.stage == "wants room":  # Its call raises the error.
             return
         if publish.submit or publish.tally:
@@ -328,9 +384,11 @@ class Publisher:
             (publish.submit, error)
             for publish in own
             if publish.submit and not publish.outcome.cancelled()
-            if isinstance(error := publish.outcome.exception(), Error)
+            if isinstance(error := peek_error(publish.outcome), Error)
         ]
         if failure := await self._failures.take(caller, seen):
+            for block in caller.blocks:
+                block.outputs.note_flush()
             raise copy.copy(failure)
 
     async def wait_for_batch(self, tally: Tally) -> None:

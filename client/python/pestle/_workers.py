@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from ._delivery import Delivery
-from ._errors import log
+from ._errors import Error, log
 from ._lease import Lease
 from ._subscription import Subscription
 
@@ -26,6 +26,8 @@ async def _find_failure(result: object) -> BaseException | None:
         result = await (asyncio.wrap_future(result) if isinstance(result, concurrent.futures.Future) else result)
     if inspect.isgenerator(result) or inspect.isasyncgen(result):
         return TypeError("the handler returned a generator, which nothing would run")
+    if result is False:  # as in pynsq
+        return Error("the handler returned False")
     if isinstance(result, type) and issubclass(result, BaseException):
         return result()
     return result if isinstance(result, BaseException) else None

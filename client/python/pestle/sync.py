@@ -23,6 +23,7 @@ from ._consumer import RETURN_TIMEOUT
 from ._errors import Error, LeaseLost, NotStored, log
 from ._options import ChannelOptions, Nodes, Options, PublishOptions, check_range
 from ._pool import HandlerPool
+from ._publisher import mark_seen, peek_error
 from ._shared import Stats
 from ._thread import LoopThread
 from ._wire import Message, Receipt
@@ -177,20 +178,35 @@ class Channel:
         return [Delivery(self._thread, delivery) for delivery in batch]
 
 
+class _Result(Future[Receipt]):
+    """A copy of a submit's future for any thread. It tells the original when the program looks at it."""
+
+    source: asyncio.Future[Receipt]
+
+    def result(self, timeout: float | None = None) -> Receipt:
+        self.exception(timeout)
+        return super().result()
+
+    def exception(self, timeout: float | None = None) -> BaseException | None:
+        error = super().exception(timeout)
+        mark_seen(self.source)
+        return error
+
+
 def _submit(thread: LoopThread, start: Callable[[], Awaitable[asyncio.Future[Receipt]]]) -> Future[Receipt]:
     """Run a submit on the client's thread, and return a future that any thread may wait for."""
-    result: Future[Receipt] = Future()
+    result = _Result()
     result.set_running_or_notify_cancel()
 
     def copy_result(source: asyncio.Future[Receipt]) -> None:
-        if error := source.exception():
+        if error := peek_error(source):
             result.set_exception(error)
         else:
             result.set_result(source.result())
 
     async def submit() -> None:
-        source = await start()
-        source.add_done_callback(copy_result)
+        result.source = await start()
+        result.source.add_done_callback(copy_result)
 
     thread.call(submit, NotStored)
     return result
