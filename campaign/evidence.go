@@ -11,25 +11,16 @@ import (
 	"pestle/faults"
 	"pestle/history"
 	"pestle/history/stream"
-	"pestle/internal/appnote"
 	"pestle/internal/rundir"
 	"pestle/reports"
 	"pestle/reports/evidence"
 	"pestle/scenarios"
-	"pestle/services/check"
 	"pestle/systems"
 	"pestle/systems/catalog"
 )
 
 // noticedJump matches the warning of a broker that takes a coarse jump of the clock for a pause.
 const noticedJump = `did not run for a while`
-
-// mayHaveJumped reports whether a run's clock may have skipped time. A run that was cut off may not
-// have recorded its latest jumps.
-func mayHaveJumped(run reports.Run) bool {
-	a := run.Application
-	return a != nil && a.Clock != nil && (a.Clock.Skipped > 0 || run.Partial)
-}
 
 // addEvidence adds to run what the brokers logged and said about their state. The verdict
 // does not depend on it, so it returns a warning for what it cannot read.
@@ -38,10 +29,10 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 		return nil
 	}
 	run.Application, run.ServiceLogs = tally.Application(), serviceLogs(dir, plan)
-	addCallFaults(run.Faults, run.Application)
+	service := run.Service(verdict)
+	addCallFaults(run.Faults, service.CallFaults())
 	if run.HarnessError == "" {
-		run.Warnings = slices.Concat(run.Warnings, run.Application.ToleratedWarnings(verdict), run.Application.Warnings())
-		run.Warnings = append(run.Warnings, unusedBroker(plan, run.Application)...)
+		run.Warnings = slices.Concat(run.Warnings, service.Warnings())
 		run.Warnings = append(run.Warnings, reports.Hazards(verdict.Hazards).Warnings(plan.Phases.Recovery)...)
 	}
 	about := evidence.Run{Dir: dir, Origin: tally.Origin, End: tally.Origin, Restarts: map[string][]int64{}}
@@ -50,10 +41,10 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 			about.Patterns = classifier.LogPatterns()
 		}
 	}
-	if mayHaveJumped(*run) {
+	if service.State().MayHaveJumped {
 		about.Patterns.Ignore = append(slices.Clone(about.Patterns.Ignore), noticedJump)
 	}
-	exited := namesCrashLoop(verdict) // which says more than a warning about one exit
+	exited := false
 	times := newFaultTimes()
 	if saved, err := stream.OpenFile(rundir.History(dir, scenarios.Harness)); err == nil {
 		_ = saved.Walk(func(e *history.Event) error { // the checker reports a damaged history
@@ -65,9 +56,9 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 			if e.Ev == history.Note && e.What == history.NoteSlowStop {
 				run.Warnings = append(run.Warnings, e.Target+" did not shut down in time when it was no longer needed, and was killed. This is not part of the verdict.")
 			}
-			if e.Ev == history.Note && e.What == history.NoteAppExited && !exited {
+			if warning := service.ExitWarning(e); warning != "" && !exited {
 				exited = true
-				run.Warnings = append(run.Warnings, e.Target+" exited by itself and was restarted. An exit alone is no violation. The first one: "+e.Text)
+				run.Warnings = append(run.Warnings, warning)
 			}
 			if e.Ev == history.Note && e.What == history.NoteRestarted {
 				about.Restarts[e.Target] = append(about.Restarts[e.Target], e.T)
@@ -77,9 +68,7 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 	}
 	if started, err := time.Parse(time.RFC3339, run.Started); err == nil {
 		about.Ended = started.UnixNano() + int64(time.Second/2) + run.Elapsed // Started is rounded down to a second
-		if a := run.Application; a != nil && a.Clock != nil {
-			about.Ended += a.Clock.Skipped
-		}
+		about.Ended += service.State().Skipped
 	}
 	journal := run.FaultLog
 	if journal == nil {
@@ -124,27 +113,4 @@ func serviceLogs(dir string, plan scenarios.Plan) (logs []reports.ServiceLog) {
 		}
 	}
 	return logs
-}
-
-// unusedBroker returns a warning if the run has started Pestle's broker for a service that sends its
-// own inputs, and none of whose steps goes to that broker. a may be nil.
-func unusedBroker(plan scenarios.Plan, a *reports.Application) []string {
-	spec := plan.Workload.Application
-	ownBroker := scenarios.Own(plan.Target) && len(plan.Target.Running) == 0
-	if a == nil || len(a.Steps) == 0 || !ownBroker || !spec.OwnInputs() || plan.Service().OutputTopic() != "" {
-		return nil
-	}
-	if slices.ContainsFunc(a.Steps, func(s reports.ApplicationStep) bool { return strings.Contains(s.Name, "the broker") }) {
-		return nil
-	}
-	return []string{"No step of the application uses the broker that Pestle started; target: none would leave it out."}
-}
-
-func namesCrashLoop(verdict checker.Verdict) bool {
-	isLoop := func(v checker.Violation) bool { return check.IsCrashLoop(check.Violation(v)) }
-	violated := func(p checker.Property) bool { return slices.ContainsFunc(p.Violations, isLoop) }
-	tolerated := func(t checker.Tolerated) bool {
-		return t.Class == string(appnote.BadInput) && check.IsCrashLoop(t.Example)
-	}
-	return slices.ContainsFunc(verdict.Properties, violated) || slices.ContainsFunc(verdict.Tolerated, tolerated)
 }

@@ -5,15 +5,13 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 
 	"pestle/campaign/stored"
 	"pestle/checker"
 	"pestle/faults"
-	"pestle/history"
-	"pestle/internal/appnote"
 	"pestle/reports"
 	"pestle/scenarios"
+	"pestle/services/report"
 )
 
 // savedFaultSummary summarizes which planned faults of a saved run took effect. It returns
@@ -39,32 +37,20 @@ func savedFaultSummary(dir string, plan scenarios.Plan, tally *reports.Tally, ch
 	return reports.NewFaultSummary(plan.Faults, journal, check.ContradictedFaults()), warnings
 }
 
-// addCallFaults counts the standard faults that the journal of faults does not have, because they act
-// on a call or an input and not on a process. Either argument may be nil.
-func addCallFaults(summary *reports.FaultSummary, application *reports.Application) {
-	if summary == nil || application == nil {
+// addCallFaults counts the faults on a service that the journal of faults does not have. summary may be nil.
+func addCallFaults(summary *reports.FaultSummary, calls []report.CallFault) {
+	if summary == nil {
 		return
 	}
 	counted := slices.Clone(summary.Kinds) // a saved summary has them already
-	for _, trial := range application.Trials {
-		kind, _, _ := strings.Cut(trial.Name, "/")
-		class := appnote.Trial{Name: trial.Name, Class: appnote.Class(trial.Class)}.ClassOrDefault()
-		inJournal := class != appnote.FailedCall && class != appnote.SilentPeer && class != appnote.BadInput && kind != history.AtStepHold
-		if inJournal || slices.ContainsFunc(counted, func(k reports.FaultKind) bool { return k.Kind == callKind(kind) }) {
+	for _, call := range calls {
+		if slices.ContainsFunc(counted, func(k reports.FaultKind) bool { return k.Kind == call.Kind }) {
 			continue
 		}
-		if trial.TookEffect {
-			summary.Add([]reports.FaultKind{{Kind: callKind(kind), Planned: 1, TookEffect: 1}}, nil)
+		if call.TookEffect {
+			summary.Add([]reports.FaultKind{{Kind: call.Kind, Planned: 1, TookEffect: 1}}, nil)
 		} else {
-			summary.Add([]reports.FaultKind{{Kind: callKind(kind), Planned: 1}}, []reports.FaultReason{{Reason: faults.ReasonTriggerNotReached, Count: 1}})
+			summary.Add([]reports.FaultKind{{Kind: call.Kind, Planned: 1}}, []reports.FaultReason{{Reason: faults.ReasonTriggerNotReached, Count: 1}})
 		}
 	}
-}
-
-// callKind keeps a fault on one call apart from a listed fault of the same name, such as silence.
-func callKind(action string) string {
-	if action == "input" {
-		return "bad-input"
-	}
-	return "call-" + action
 }

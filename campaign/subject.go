@@ -82,7 +82,9 @@ func completeSubject(run *reports.Run, verdict checker.Verdict) {
 	if s := run.Subject; s != nil {
 		s.AddReportedVersion(run.Environment.Target)
 		s.AddGaps(run.Gaps()...)
-		s.AddGaps(run.UnprovenGaps(verdict)...)
+		if !run.Partial && run.HarnessError == "" {
+			s.AddGaps(run.Service(verdict).UnprovenGaps()...)
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"pestle/checker"
+	"pestle/services/check"
 )
 
 // ClientProgram describes the user's program through which a run's producers and consumers
@@ -30,7 +31,7 @@ func (c *ClientProgram) limit() string {
 // MayExplain reports whether the program could cause a violation of a property. It cannot if
 // the harness observes the target directly. c may be nil.
 func (c *ClientProgram) MayExplain(property string) bool {
-	return c != nil && !aboutApplication(property) && !slices.Contains([]string{
+	return c != nil && !check.IsProperty(property) && !slices.Contains([]string{
 		checker.ComesBack, checker.Invariants, checker.AdminCalls, checker.BoundedMemory, checker.BoundedStorage, checker.DirectoryTruth,
 	}, property)
 }

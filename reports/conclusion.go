@@ -10,6 +10,7 @@ import (
 	"pestle/internal/gap"
 	"pestle/internal/worlds"
 	"pestle/reports/page"
+	"pestle/services/report"
 )
 
 // Conclusion returns the last lines of the terminal summary of a run that did not pass: the
@@ -22,17 +23,20 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		return ""
 	case Failed:
 		text, next = failureCause(run, verdict)+run.Diagnosis.lines()+run.Simulation.line(), nextAfterFailure(dir, run, verdict)
+		remarks := run.service(verdict).Remarks()
 		main, further := run.splitRemedies(verdict)
 		for _, remedy := range main {
 			text += labelled("hint", remedy)
 		}
-		if advice := cmp.Or(run.applicationAdvice(verdict), run.Client.advice(verdict)); advice != "" {
+		if advice := cmp.Or(remarks.Advice, run.Client.advice(verdict)); advice != "" {
 			text += labelled("hint", advice)
 		}
 		for _, remedy := range further {
 			text += labelled("hint", remedy)
 		}
-		text += promiseAdvice(verdict)
+		for _, concession := range remarks.Concessions {
+			text += verbatim("promise", concession)
+		}
 	case HarnessError:
 		// The error text is not line-wrapped, because it may contain a path or a command.
 		text, next = verbatim("cause", run.HarnessError), run.doctorCommand()
@@ -49,7 +53,7 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		switch {
 		case run.Partial:
 			next = run.Command
-		case run.Application != nil && run.Application.Standard && dir != "": // its causes have their own advice
+		case run.serviceState().ChoseFaults && dir != "": // its causes have their own advice
 			next = "pestle check " + format.QuotedPath(dir) + " --verbose"
 		case len(run.Skipped) > 0:
 			next = run.doctorCommand()
@@ -59,7 +63,7 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		case len(gap.Of(verdict.Gaps, gap.CommandFailed)) > 0:
 			text, next = text+labelled("hint", commandAdvice), run.Command
 		case strings.Contains(verdict.Reason, "no effect was found"):
-			text, next = text+labelled("hint", noEffectAdvice), run.Command
+			text, next = text+labelled("hint", report.NoEffectAdvice), run.Command
 		case slowStart != "":
 			text, next = text+labelled("hint", slowStart), run.Command
 		case !worlds.IsSimulated(run.World) && slices.ContainsFunc(run.inconclusiveReasons(verdict), gap.IsAboutLoad):
@@ -131,9 +135,9 @@ func nextAfterFailure(dir string, run Run, verdict checker.Verdict) string {
 		return page.ReplayCommand(dir) + " --only " + format.Quoted(v.Topic) + " --times 3"
 	case len(run.Remedies) > 0 && !run.hasLossySetting(): // the user edits the project, and runs the same command
 		return run.Command
-	case !worlds.IsSimulated(run.World) && run.isNarrowed() && run.Application == nil: // such a replay may count as shrunk
+	case !worlds.IsSimulated(run.World) && run.isNarrowed() && !run.serviceState().IsUsers: // such a replay may count as shrunk
 		return shrinkCommand(dir)
-	case !worlds.IsSimulated(run.World) && (run.Shrunk || run.Application != nil):
+	case !worlds.IsSimulated(run.World) && (run.Shrunk || run.serviceState().IsUsers):
 		return page.ReplayCommand(dir) + " --times 10"
 	case !run.Shrunk:
 		return shrinkCommand(dir)
@@ -157,3 +161,18 @@ func (r Run) hasLossySetting() bool { return r.Diagnosis != nil && len(r.Diagnos
 
 // isNarrowed reports whether the run is a replay of a part of another.
 func (r Run) isNarrowed() bool { return strings.Contains(r.Command, " --only ") }
+
+// splitRemedies returns the project's remedies, which are all about outages, as those for the main
+// violation or those for a further finding. It returns none if the diagnosis already names the setting.
+func (r Run) splitRemedies(verdict checker.Verdict) (main, further []string) {
+	if r.hasLossySetting() {
+		return nil, nil
+	}
+	if r.service(verdict).Remarks().MayFollowOutage {
+		return r.Remedies, nil
+	}
+	for _, remedy := range r.Remedies {
+		further = append(further, "For a loss after an outage: "+remedy)
+	}
+	return nil, further
+}

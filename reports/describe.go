@@ -7,6 +7,7 @@ import (
 
 	"pestle/checker"
 	"pestle/internal/format"
+	"pestle/services/check"
 )
 
 // Time units, in nanoseconds.
@@ -76,7 +77,7 @@ func headline(run Run, v checker.Verdict) string {
 		return run.errorHeadline() + ": " + run.HarnessError
 	case Failed:
 		if _, first, _ := Subject(v); first.Headline != "" {
-			return run.Application.sentence(first) + " " + format.UpperFirst(run.Reason(v)) + "."
+			return run.service(v).Sentence(check.Violation(first)) + " " + format.UpperFirst(run.Reason(v)) + "."
 		}
 		return strings.TrimSpace(run.Diagnosis.sentence() + " " + format.UpperFirst(run.Reason(v)) + ".")
 	case Inconclusive:
@@ -97,8 +98,14 @@ func headline(run Run, v checker.Verdict) string {
 	case 2:
 		sentence = "Both required properties hold"
 	}
-	if warning := cmp.Or(run.Application.gap(), run.Faults.warning()); warning != "" {
+	remarks := run.service(v).Remarks()
+	if warning := cmp.Or(remarks.Shortfall, run.Faults.warning()); warning != "" {
 		sentence += ", but " + warning
 	}
-	return strings.TrimSpace(sentence + ". " + run.Application.reservations(v))
+	return strings.TrimSpace(sentence + ". " + remarks.Reservations)
+}
+
+// duration describes how long a run took, and how much time passed in it if that differs.
+func (r Run) duration() string {
+	return format.Span(r.Elapsed) + r.service(checker.Verdict{}).Remarks().RunTime
 }

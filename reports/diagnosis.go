@@ -12,6 +12,7 @@ import (
 	"pestle/internal/format"
 	"pestle/internal/worlds"
 	"pestle/scenarios"
+	"pestle/services/check"
 	"pestle/systems/target"
 )
 
@@ -33,7 +34,7 @@ func (r *Run) Explain(plan scenarios.Plan, verdict checker.Verdict, walk func(fu
 	slug, _, failed := Subject(verdict)
 	r.FileTrial = readFileTrial(plan, failed, walk)
 	simulated := worlds.IsSimulated(r.World)
-	if !failed || simulated && len(plan.Episodes) == 0 || plan.Target.Kind == "" || aboutApplication(slug) {
+	if !failed || simulated && len(plan.Episodes) == 0 || plan.Target.Kind == "" || check.IsProperty(slug) {
 		return
 	}
 	seen := &runEvents{plan: plan}
@@ -48,7 +49,7 @@ func (r *Run) Explain(plan scenarios.Plan, verdict checker.Verdict, walk func(fu
 		switch {
 		case simulated, r.Client.MayExplain(v.property.Slug):
 		case v.Headline != "":
-			x.Headline = r.Application.sentence(v.Violation)
+			x.Headline = r.service(verdict).Sentence(check.Violation(v.Violation))
 		default:
 			d = f.diagnose(r.FileTrial)
 			x.Headline, x.Hints = d.Sentence, d.Remedies
@@ -56,7 +57,7 @@ func (r *Run) Explain(plan scenarios.Plan, verdict checker.Verdict, walk func(fu
 		if i == 0 {
 			r.Diagnosis = d
 		}
-		if r.FileTrial != nil || plan.Standard != nil { // the trial's fault is the cause
+		if r.FileTrial != nil || plan.Demands().ChoosesFaults { // the trial's fault is the cause
 			return
 		}
 		if i == 0 {

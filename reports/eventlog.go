@@ -11,6 +11,7 @@ import (
 	"pestle/internal/format"
 	"pestle/reports/page"
 	"pestle/scenarios"
+	"pestle/services/report"
 )
 
 const (
@@ -180,7 +181,7 @@ func describeNote(e *history.Event) string {
 	if queue.IsRecord(e.What) {
 		return e.What
 	}
-	return cmp.Or(describeKeyNote(e), describeTopicNote(e), describeApplicationNote(e), string(e.Ev)+" "+e.What+" "+e.Src)
+	return cmp.Or(describeKeyNote(e), describeTopicNote(e), report.DescribeNote(e), string(e.Ev)+" "+e.What+" "+e.Src)
 }
 
 // readBack returns the time at which the harness finished reading the whole topic again at

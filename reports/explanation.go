@@ -11,6 +11,7 @@ import (
 	"pestle/internal/format"
 	"pestle/reports/page"
 	"pestle/scenarios"
+	"pestle/services/check"
 )
 
 // Explanation says what led to one kind of harm in a run. Every output about that harm shows it.
@@ -72,7 +73,7 @@ func examplesOfHarms(verdict checker.Verdict) []examined {
 			}
 		}
 	}
-	return slices.DeleteFunc(list, func(x examined) bool { return aboutApplication(x.property.Slug) })
+	return slices.DeleteFunc(list, func(x examined) bool { return check.IsProperty(x.property.Slug) })
 }
 
 // nameSuspects sets the suspects of an explanation.

@@ -75,10 +75,11 @@ func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 			f.to, f.ended = e.T, true
 		}
 	}
+	isStandard := plan.Demands().ChoosesFaults
 	for _, e := range run.FaultLog {
 		f := row(e.Ref, string(e.Kind), e.Target)
 		f.Note = page.Clip(e.Note)
-		if plan.Standard != nil {
+		if isStandard {
 			f.Asked = "standard"
 		} else if plan.Files != nil {
 			f.Asked = "sweep"

@@ -1,12 +1,10 @@
 package reports
 
-import "pestle/history"
-
 // This file shortens the long waits of a run that skips idle time. They would otherwise fill the
 // overview chart, and squeeze all the faults and all the work into a few pixels.
 
-// A wait of more than shortestFold is drawn as foldedLength.
-const shortestFold, foldedLength = 20 * second, 3 * second
+// foldedLength is the length with which such a wait is drawn.
+const foldedLength = 3 * second
 
 // fold is a long wait without work.
 type fold struct{ from, to int64 }
@@ -33,23 +31,4 @@ func (list folds) actual(shown int64) int64 {
 		t += int64(float64(within)/float64(foldedLength)*float64(f.to-f.from)) - within
 	}
 	return t
-}
-
-func (c *ApplicationClock) findQuietWait(e *history.Event) {
-	isWork := e.Ev == history.Ack || e.Ev == history.Fault || e.Ev == history.Phase || e.What == history.NoteEffect
-	if !isWork {
-		return
-	}
-	if c.workAt > 0 && e.T-c.workAt > shortestFold {
-		c.quiet = append(c.quiet, fold{c.workAt, e.T})
-	}
-	c.workAt = e.T
-}
-
-// quietWaits returns the waits to shorten. t may be nil.
-func (t *applicationTally) quietWaits() []fold {
-	if t == nil || t.Clock == nil || t.Clock.Skipped == 0 {
-		return nil
-	}
-	return t.Clock.quiet
 }

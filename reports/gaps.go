@@ -7,7 +7,6 @@ import (
 	"pestle/checker"
 	"pestle/internal/gap"
 	"pestle/reports/subject"
-	"pestle/services/check"
 )
 
 // This file collects what a run did not test. Everything is a gap, from which verdict.json's older
@@ -15,7 +14,9 @@ import (
 
 // Gaps returns what the run left out although its plan has it, and what an application's faults
 // did not reach.
-func (r Run) Gaps() []subject.Gap { return slices.Concat(r.Skipped, r.Application.gaps()) }
+func (r Run) Gaps() []subject.Gap {
+	return slices.Concat(r.Skipped, r.service(checker.Verdict{}).Gaps())
+}
 
 // notTested returns all gaps of the run, apart from the hazards.
 func (r Run) notTested(v checker.Verdict) []subject.Gap {
@@ -41,38 +42,6 @@ func (s *FaultSummary) Gaps() (gaps []subject.Gap) {
 	for _, kind := range s.Kinds {
 		if kind.TookEffect == 0 {
 			gaps = append(gaps, gap.New(gap.Missed, kind.Kind, "no planned "+kind.Kind+" fault took effect"))
-		}
-	}
-	return gaps
-}
-
-// gaps returns what the application's faults did not reach. a may be nil.
-func (a *Application) gaps() (gaps []subject.Gap) {
-	switch clause := a.gap(); {
-	case a == nil:
-		return nil
-	case !a.Standard:
-		gaps = append(gaps, gap.New(gap.Omitted, subject.StepFaults, "Only timed faults were used, which rarely hit the gap between two writes.").WithSwitch("faults: standard"))
-	case clause == "":
-	case a.Untraced != "":
-		gaps = append(gaps, gap.New(gap.Replaced, subject.StepFaults, clause).WithSwitch("run on Linux where ptrace and seccomp are allowed, and without a debugger"))
-	case len(a.Steps) == 0:
-		gaps = append(gaps, gap.New(gap.Replaced, subject.StepFaults, clause).WithSwitch("let the application's command start the program that does the work"))
-	default:
-		gaps = append(gaps, gap.New(gap.Partial, "some-steps", clause))
-	}
-	if a.OverBudget > 0 {
-		gaps = append(gaps, gap.New(gap.Partial, subject.StandardBudget, a.overBudget()).WithSwitch("run consecutive seeds, or "+largerBudget))
-	}
-	if a.Clock != nil && len(a.Clock.Cuts) > 0 {
-		gaps = append(gaps, gap.New(gap.Partial, check.GapLongWaits, a.unskipped()))
-	}
-	if a.missedJoin() {
-		gaps = append(gaps, gap.New(gap.Missed, "standard-joins", "A further instance could not start beside the others."))
-	}
-	for _, in := range a.Instances {
-		if in.Unchecked {
-			gaps = append(gaps, gap.New(gap.Partial, "instance-recovery", in.Name+" does not work alone, so its recovery was not checked."))
 		}
 	}
 	return gaps

@@ -16,6 +16,7 @@ import (
 	"pestle/internal/worlds"
 	"pestle/reports/page"
 	"pestle/scenarios"
+	"pestle/services/report"
 )
 
 // ReportName is the report's file name in a run directory.
@@ -29,7 +30,7 @@ var runText string
 //go:embed story.html.tmpl
 var storyText string
 
-var runPage = page.ParseLazily("run", storyText+runText)
+var runPage = page.ParseLazily("run", storyText+report.Templates+runText)
 
 // WriteHTML atomically writes report.html into the run directory. Call it last, because the
 // page lists the other files in the directory.
@@ -75,9 +76,9 @@ type view struct {
 	Picture       *picture  // nil when there is no violation
 	OwnPicture    *picture  // this run's steps, if Picture has those of a smaller run that was first sought in the simulator; otherwise nil
 	Groups        []group
-	Application   *applicationView // nil without an application of the user's
-	State         *stateView       // nil when the brokers were not asked
-	Logs          *logsView        // nil when the brokers logged no warning or error
+	Service       *report.Page // nil without an application of the user's
+	State         *stateView   // nil when the brokers were not asked
+	Logs          *logsView    // nil when the brokers logged no warning or error
 	Episodes      []episodeRow
 	Faults        []fault
 	MoreFaults    int
@@ -119,7 +120,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		Groups: newFindings(plan, verdict, run.Diagnosis, events, rows),
 		Faults: rows[:min(len(rows), maxFaultRows)], MoreFaults: max(0, len(rows)-maxFaultRows),
 		Facts: facts(run, plan), Episodes: episodeRows(run.Episodes),
-		Files: files, Application: run.Application.view(verdict),
+		Files: files, Service: run.service(verdict).Page(),
 		Logs:  newLogsView(logs),
 		State: newStateView(run, verdict),
 	}
@@ -127,6 +128,9 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		v.Warnings = append(v.Warnings, run.Client.limit())
 	}
 	v.Remedies, v.Further = run.splitRemedies(verdict)
+	if v.Service != nil {
+		v.Service.Hints = v.Further
+	}
 	v.Known = run.knownView(verdict)
 	v.Blame = run.mainExplanation(verdict)
 	v.Release = page.Clip(run.release())
@@ -144,7 +148,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	}
 	if len(events) > 0 {
 		t := newTimeline(x, rows, found)
-		t.logLanes(newScale(events, x.application.quietWaits()...), logs)
+		t.logLanes(newScale(events, x.quietWaits()...), logs)
 		v.Timeline = &t
 	}
 	if story, ok := NewStory(run, verdict, events); ok {
@@ -175,11 +179,11 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	if _, first, _ := Subject(verdict); first.Trial != "" && run.VM == nil {
 		v.Commands = append(v.Commands, fact{"Repeat only this fault", page.ReplayCommand(dir)})
 	}
-	if a := x.application; a != nil { // Pestle's own deliveries say little about it
-		v.Tiles[1] = countedTile(int64(len(a.effects[""])), "effect", "")
-		if a.Standard {
-			v.Tiles[len(v.Tiles)-2] = tile{format.Number(run.Application.struck()) + " of " + format.Number(int64(len(a.Trials))), "faults took effect"}
-			v.Tiles[len(v.Tiles)-1] = countedTile(int64(len(a.Steps)), "step", " for each input")
+	if effects := x.service.Series(); effects != nil { // Pestle's own deliveries say little about it
+		v.Tiles[1] = countedTile(int64(len(effects[0].Times)), "effect", "")
+		if service := run.serviceState(); service.ChoseFaults {
+			v.Tiles[len(v.Tiles)-2] = tile{format.Number(service.Struck) + " of " + format.Number(int64(service.Trials)), "faults took effect"}
+			v.Tiles[len(v.Tiles)-1] = countedTile(int64(service.Steps), "step", " for each input")
 		}
 	}
 	return page.Render(runPage(), v)
@@ -216,7 +220,7 @@ func commands(dir string, run Run, found []finding) (list []fact) {
 		}
 	}
 	isExplained := run.Diagnosis != nil || run.Explanations != nil && !worlds.IsSimulated(run.World)
-	if isExplained && run.Smallest == nil && run.VM == nil && run.Application == nil && run.FileTrial == nil {
+	if isExplained && run.Smallest == nil && run.VM == nil && !run.serviceState().IsUsers && run.FileTrial == nil {
 		list = append(list, fact{"Find a smaller failing run", shrinkCommand(dir)})
 	}
 	if run.Smallest != nil || !worlds.IsSimulated(run.World) || len(found) == 0 {
@@ -289,7 +293,7 @@ func facts(run Run, plan scenarios.Plan) []fact {
 		{"run", run.ID},
 		{"started", run.Started},
 		{"duration", run.duration()},
-		{"longest delay", run.Application.longestDelay()},
+		{"longest delay", run.service(checker.Verdict{}).Remarks().LongestDelay},
 		{"scenario", run.Scenario},
 		{"seed", strconv.FormatUint(run.Seed, 10)},
 		{"plan hash", run.PlanHash},
@@ -349,7 +353,7 @@ func describeProducers(plan scenarios.Plan) string {
 	if plan.Files != nil {
 		return "1, sending one message at a time, without retries"
 	}
-	if plan.Standard != nil {
+	if plan.Demands().ChoosesFaults {
 		return fmt.Sprintf("%d, sending as the faults need it, %s", len(plan.Workload.Producers), mode)
 	}
 	var rates int64 // messages per 1,000 s

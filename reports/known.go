@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"pestle/checker"
+	"pestle/services/check"
 	"pestle/systems/known"
 )
 
@@ -42,7 +43,7 @@ func (r Run) knownView(verdict checker.Verdict) (view knownView) {
 	}
 	var others []string
 	for _, p := range verdict.Properties {
-		if !aboutApplication(p.Slug) && slices.ContainsFunc(p.Violations, func(v checker.Violation) bool { return r.KnownBugOf(p.Slug, v.Code) == "" }) {
+		if !check.IsProperty(p.Slug) && slices.ContainsFunc(p.Violations, func(v checker.Violation) bool { return r.KnownBugOf(p.Slug, v.Code) == "" }) {
 			others = append(others, p.Slug)
 		}
 	}

@@ -67,7 +67,7 @@ func (s *summary) firstOf(list []string, noun string) []string {
 
 // splitProperties returns the properties that get a row each, and those that are only named.
 func (s *summary) splitProperties(shown []checker.Property) (rows, named []checker.Property) {
-	hasOtherTable := s.run.Application != nil && len(s.verdict.Classes) > 0
+	hasOtherTable := s.service.State().IsUsers && len(s.verdict.Classes) > 0
 	isReproduction := s.run.Shrunk && s.run.Outcome(s.verdict) == Failed && !s.Verbose // it is too short to check the rest
 	onlyViolated := isReproduction || s.has(cutProperties) || hasOtherTable && s.has(cutCoverage)
 	for i, p := range shown {

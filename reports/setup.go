@@ -6,6 +6,7 @@ import (
 	"pestle/internal/format"
 	"pestle/internal/setup"
 	"pestle/internal/worlds"
+	"pestle/services/report"
 	"pestle/systems/target"
 )
 
@@ -22,21 +23,20 @@ type setupError struct{ headline, cause, advice string }
 // setupError describes the run's error. It reports false if there is none, or if Pestle itself failed.
 func (r Run) setupError() (setupError, bool) {
 	text := r.HarnessError
+	advice, byService := report.ExplainError(text)
 	switch p, marked := setup.Parse(text); {
-	case r.Application.struck() > 0 && (marked || applicationError.MatchString(text)): // the run had got beyond its setup
+	case r.serviceState().Struck > 0 && (marked || byService): // the run had got beyond its setup
 		return setupError{}, false
 	case r.Client.broken():
 		return setupError{brokenClientHeadline, text, ""}, true
 	case marked && p.Part == setup.Application:
-		return setupError{applicationHeadline, p.Cause, p.Advice}, true
+		return setupError{report.SetupHeadline, p.Cause, p.Advice}, true
 	case marked:
 		return setupError{setupHeadline, p.Cause, p.Advice}, true
 	case strings.Contains(text, target.SetupFailure):
 		return setupError{setupHeadline, text, systemFileAdvice}, true
-	case strings.HasPrefix(text, noEffectError):
-		return setupError{applicationHeadline, text, noEffectAdvice}, true
-	case applicationError.MatchString(text):
-		return setupError{applicationHeadline, text, ""}, true
+	case byService:
+		return setupError{report.SetupHeadline, text, advice}, true
 	case aboutCommand.MatchString(text):
 		return setupError{commandHeadline, text, ""}, true
 	}
@@ -48,7 +48,7 @@ func (r Run) errorHeadline() string {
 	if e, ok := r.setupError(); ok {
 		return e.headline
 	}
-	if struck := r.Application.struck(); struck > 0 {
+	if struck := r.serviceState().Struck; struck > 0 {
 		return "The run ended with an error after " + format.Counted(struck, "fault")
 	}
 	return harnessErrorHeadline

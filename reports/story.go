@@ -13,6 +13,8 @@ import (
 	"pestle/internal/sidetopic"
 	"pestle/internal/worlds"
 	"pestle/reports/page"
+	"pestle/services/check"
+	"pestle/services/report"
 )
 
 // Size limits of a failure timeline.
@@ -142,7 +144,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	t := storyBuilder{ids: Told(verdict, events), origin: events[0].T, proven: v.T, got: map[string]string{}, holds: map[holder]holding{}}
 	t.ids = slices.DeleteFunc(t.ids, func(id string) bool { return worlds.IsSimulated(run.World) && isSideMessage(id) })
 	t.channel = v.Channel
-	t.ofApplication = aboutApplication(slug)
+	t.ofApplication = check.IsProperty(slug)
 	effective := effectiveFaults(events, run.Calls)
 	markKillsForGood(effective, events)
 	if len(effective) > few && !t.ofApplication {
@@ -203,7 +205,7 @@ func side(process string) int {
 	case faults.Application:
 		return 3
 	}
-	if process == effectsLane {
+	if process == report.EffectsLane {
 		return 4
 	}
 	return 1
@@ -284,7 +286,7 @@ func (t *storyBuilder) addClientSteps(events []history.Event) {
 			t.culprits = []string{e.Target}
 		}
 		isBookkeeping := e.What == history.NoteKept || e.Ev == history.Finish || e.What == history.NoteFinishConfirmed
-		if !slices.Contains(t.ids, e.ID) || e.What == history.NoteSentinel || t.addApplicationStep(e) || t.ofApplication && isBookkeeping {
+		if !slices.Contains(t.ids, e.ID) || e.What == history.NoteSentinel || t.addServiceStep(e) || t.ofApplication && isBookkeeping {
 			continue
 		}
 		if t.relevance.ignoresAnswer(e) || isAboutOtherChannel(e, t.channel) {

@@ -12,6 +12,8 @@ import (
 	"pestle/internal/format"
 	"pestle/reports/page"
 	"pestle/scenarios"
+	"pestle/services/check"
+	"pestle/services/report"
 )
 
 // SummaryViolations is how many violations of a property the verbose summary prints. The
@@ -49,7 +51,7 @@ func Summary(w io.Writer, dir string, run Run, verdict checker.Verdict, color bo
 // effect, the required properties, the report's path (unless dir is empty) and the command
 // that reproduces the run. If the run did not pass, the summary ends with its Conclusion.
 func WriteSummary(w io.Writer, dir string, run Run, verdict checker.Verdict, o SummaryOptions) error {
-	s := summary{SummaryOptions: o, dir: dir, run: run, verdict: verdict}
+	s := summary{SummaryOptions: o, dir: dir, run: run, verdict: verdict, service: run.service(verdict)}
 	text := s.render()
 	if o.MaxLines > 0 && !o.Verbose && run.Outcome(verdict) == Passed {
 		for strings.Count(text, "\n") > o.MaxLines && s.shorten() {
@@ -71,6 +73,7 @@ type summary struct {
 	dir     string
 	run     Run
 	verdict checker.Verdict
+	service service
 
 	dense       bool // omit blank lines and the count of the properties that are not shown
 	shortMissed bool // list the faults that did not take effect by reason code only
@@ -106,8 +109,9 @@ func (s *summary) render() string {
 		return s.paint(string(HarnessError), "HARNESS ERROR") + "  The run could not start.\n" + Conclusion(s.dir, s.run, s.verdict, s.SummaryOptions)
 	}
 	var sections []string
+	service := s.serviceSections()
 	for _, section := range []string{
-		s.header(), s.classTable(), s.failingInputs(), s.properties(), s.applicationSteps(), s.violations(), s.brokerState(), s.logs(), s.timeline(), s.applicationLogs(), s.footer(),
+		s.header(), service.Table, service.FailingInputs, s.properties(), service.Steps, s.violations(), s.brokerState(), s.logs(), s.timeline(), service.Logs, s.footer(),
 	} {
 		if section != "" {
 			sections = append(sections, section)
@@ -129,7 +133,7 @@ func (s *summary) neverStarted() bool {
 		}
 		return p.Status == checker.Pass
 	}
-	beforeFaults := s.run.Application.struck() == 0
+	beforeFaults := s.service.State().Struck == 0
 	return s.run.Outcome(s.verdict) == HarnessError && beforeFaults && !slices.ContainsFunc(s.verdict.Properties, sawEvidence)
 }
 
@@ -176,7 +180,7 @@ func (s *summary) header() string {
 	if limit := run.Client.limit(); limit != "" {
 		b.WriteString(paragraph(limit))
 	}
-	if count := run.Application.trialCount(run.Partial); count != "" {
+	if count := s.service.Remarks().TrialCount; count != "" {
 		b.WriteString(paragraph(count))
 	} else if run.Faults != nil {
 		b.WriteString(run.Faults.text(s.shortMissed))
@@ -273,7 +277,7 @@ func (s *summary) properties() string {
 			housekeeping = append(housekeeping, c.Name+" "+format.Counted(c.Count, "time"))
 		}
 	}
-	if len(housekeeping) > 0 && s.Verbose && s.verdict.Status != checker.Fail && s.run.Application == nil {
+	if len(housekeeping) > 0 && s.Verbose && s.verdict.Status != checker.Fail && !s.service.State().IsUsers {
 		fmt.Fprintf(&b, "  seen among the faults: %s\n", strings.Join(housekeeping, ", "))
 	}
 	return b.String()
@@ -330,7 +334,7 @@ func (s *summary) violations() string {
 	var b strings.Builder
 	for _, p := range causesFirst(s.verdict) {
 		shown := p.Violations[:min(len(p.Violations), limit)]
-		if aboutApplication(p.Slug) && !s.Verbose {
+		if check.IsProperty(p.Slug) && !s.Verbose {
 			shown = distinctViolations(p)
 		}
 		if len(shown) == 0 {
@@ -388,11 +392,11 @@ func (s *summary) footer() string {
 		}
 		b.WriteString(s.paint(string(Inconclusive), "warning") + strings.TrimPrefix(labelled("warning", warning), "warning"))
 	}
-	if delay := s.run.Application.longestDelay(); delay != "" {
+	if delay := s.service.Remarks().LongestDelay; delay != "" {
 		b.WriteString(labelled("delay", delay))
 	}
 	if repeat := s.run.ExactRepeat; repeat != nil {
-		b.WriteString(labelled("repeated", repeat.sentence()))
+		b.WriteString(labelled("repeated", repeat.Sentence()))
 	}
 	b.WriteString(s.episodes() + s.hazards() + s.omissions() + s.knownBugs())
 	for _, note := range s.Notes {
@@ -412,3 +416,23 @@ func (s *summary) footer() string {
 
 // shortHash returns the first 16 characters of a hash, enough to distinguish plans.
 func shortHash(hash string) string { return hash[:min(len(hash), 16)] }
+
+// otherFindings returns the lines that follow the outcome, aligned with its sentence.
+func (s *summary) otherFindings() (text string) {
+	const label = "also  "
+	for _, sentence := range s.firstOf(s.service.Remarks().OtherFindings, "finding") {
+		text += s.paint(string(Failed), label) + Wrap(format.Printable(sentence), len(label)) + "\n"
+	}
+	return text
+}
+
+// distinctViolations returns the first violation of each cause and class of faults.
+func distinctViolations(p checker.Property) (list []checker.Violation) {
+	for _, v := range p.Violations {
+		alike := func(o checker.Violation) bool { return report.IsAlike(check.Violation(v), check.Violation(o)) }
+		if !slices.ContainsFunc(list, alike) {
+			list = append(list, v)
+		}
+	}
+	return list
+}

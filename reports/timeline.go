@@ -145,7 +145,7 @@ func (s scale) band(from, to int64, name string) band {
 // newTimeline draws a history that has at least one event.
 func newTimeline(x *Extract, list []fault, found []finding) timeline {
 	events := x.Lines
-	s := newScale(events, x.application.quietWaits()...)
+	s := newScale(events, x.quietWaits()...)
 	t := timeline{Folded: len(s.folds) > 0}
 	t.Bands, t.Quiet = phases(s, events)
 	t.Charts = charts(s, x)
@@ -249,7 +249,7 @@ func charts(s scale, x *Extract) []chart {
 		s.chart("acks", "acks/s", acks, attempts, "attempts/s"),
 		s.chart("unacked", "refused or unknown/s", lost, nil, ""),
 	}
-	list = append(list, x.application.charts(s)...)
+	list = append(list, x.effectCharts(s)...)
 	if len(x.channels) > maxChannels {
 		all := make([]int64, s.cells)
 		for _, counts := range deliveries {

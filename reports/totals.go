@@ -3,6 +3,7 @@ package reports
 import (
 	"pestle/history"
 	"pestle/scenarios"
+	"pestle/services/report"
 	"pestle/workload"
 )
 
@@ -23,13 +24,13 @@ type Totals struct {
 // Tally counts a history one event at a time. It keeps per-message state only while a send
 // is outstanding.
 type Tally struct {
-	Totals      Totals
-	Faults      map[string]int64 // number of faults that took effect, by kind
-	Origin      int64            // time of the first event
-	failovers   failovers
-	episodes    []Episode
-	application *applicationTally // nil without an application of the user's
-	effective   map[int]bool      // plan numbers of the faults that took effect
+	Totals    Totals
+	Faults    map[string]int64 // number of faults that took effect, by kind
+	Origin    int64            // time of the first event
+	failovers failovers
+	episodes  []Episode
+	service   *report.Tally // nil without an application of the user's
+	effective map[int]bool  // plan numbers of the faults that took effect
 
 	any  bool
 	sent ids
@@ -37,7 +38,7 @@ type Tally struct {
 
 // NewTally returns an empty Tally for a run of the plan.
 func NewTally(plan scenarios.Plan) *Tally {
-	return &Tally{Faults: map[string]int64{}, failovers: newFailovers(plan), episodes: plannedEpisodes(plan), effective: map[int]bool{}, sent: ids{}, application: newApplicationTally(plan)}
+	return &Tally{Faults: map[string]int64{}, failovers: newFailovers(plan), episodes: plannedEpisodes(plan), effective: map[int]bool{}, sent: ids{}, service: report.NewTally(plan.Service())}
 }
 
 // Count returns the Tally of a whole history.
@@ -62,9 +63,7 @@ func (t *Tally) Observe(e *history.Event) {
 	}
 	t.failovers.observe(e)
 	t.observeEpisode(e)
-	if t.application != nil {
-		t.application.observe(e)
-	}
+	t.service.Observe(e)
 	switch e.Ev {
 	case history.Attempt:
 		t.Totals.Attempts++

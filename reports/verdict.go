@@ -126,13 +126,13 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Application:  run.Application,
 		VM:           run.VM,
 	}
-	if run.Application != nil {
+	if run.serviceState().IsUsers {
 		file.Classes = verdict.Classes
 		file.Tolerated = verdict.Tolerated
 		file.Undecided = verdict.Undecided
 	}
 	if outcome == Passed {
-		file.Caveat = cmp.Or(run.Client.limit(), run.Application.gap())
+		file.Caveat = cmp.Or(run.Client.limit(), run.service(verdict).Remarks().Shortfall)
 	}
 	if outcome != Failed {
 		file.Timeline = nil // rechecking a saved run can change its outcome

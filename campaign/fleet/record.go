@@ -168,10 +168,10 @@ func recordOfReal(carried campaign.Result, w *runMetrics) result.Record {
 	}
 	r.OnlyGaps = carried.Verdict.OnlyGaps && carried.Run.Outcome(checker.Verdict{Status: checker.Pass}) == reports.Passed
 	if r.Outcome == reports.Passed || r.OnlyGaps {
-		r.SetWarnings(carried.Run.CampaignWarnings(carried.Verdict))
-		if a := carried.Run.Application; a != nil {
-			r.Trials, r.OverBudget = a.Begun(), a.OverBudget
-		}
+		service := carried.Run.Service(carried.Verdict)
+		r.SetWarnings(service.CampaignWarnings(carried.Run.Warnings))
+		state := service.State()
+		r.Trials, r.OverBudget = state.Begun, state.OverBudget
 	}
 	if s := carried.Run.Subject; s != nil {
 		r.Gaps, r.Version = slices.DeleteFunc(slices.Clone(s.Gaps), isBusyMachine), s.Version // the seed is run again

@@ -10,6 +10,7 @@ import (
 	"pestle/reports"
 	"pestle/reports/subject"
 	"pestle/services/check"
+	"pestle/services/report"
 )
 
 func natsPolicy(keys string) string {
@@ -63,7 +64,7 @@ func TestSeedsCloseTheGapOfTheBudgetTogether(t *testing.T) {
 		c := natsCampaign(1, func(_ *subject.Subject, r []result.Record) {
 			for i, names := range []string{"a b", second} {
 				r[i].Trials, r[i].OverBudget = strings.Fields(names), 1
-				r[i].Gaps = []subject.Gap{{Name: subject.StandardBudget}}
+				r[i].Gaps = []subject.Gap{{Name: report.StandardBudget}}
 			}
 		})
 		if gaps := c.Scenarios[0].Subject.Gaps; len(gaps) != wantGaps {

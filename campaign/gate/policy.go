@@ -9,8 +9,8 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/internal/form"
-	"pestle/reports/subject"
 	"pestle/services/check"
+	"pestle/services/report"
 	"pestle/systems/known"
 	"pestle/systems/target"
 )
@@ -115,7 +115,7 @@ func Keys() form.Table {
 		{Path: "targets[].version", Shape: form.Text, Hi: 100, About: "the release that every run must have tested, in quotes; 7.0 matches 7.0.15"},
 		{Path: "targets[].scenarios", Shape: form.Slugs, Hi: 1000, About: "names of the scenarios that must each have a recent conclusive run"},
 		hazardsKey(),
-		{Path: "targets[].accept", Shape: form.Choices, Choices: []string{string(faults.PowerLoss), subject.StepFaults, changedSubject, check.GapLongWaits, check.GapRepeatsHidden, check.GapUnproven}, About: "what does not block the gate: power-loss (kills took its place), step-faults (an application got only timed faults in place of faults: standard), changed-subject (the release or a program has changed since the campaign), or a promise without evidence: long-waits (the wait for a hung call was cut short), repeats-hidden (the listing cannot show a repeat) or unproven-promise (any other reason)"},
+		{Path: "targets[].accept", Shape: form.Choices, Choices: []string{string(faults.PowerLoss), report.StepFaults, changedSubject, check.GapLongWaits, check.GapRepeatsHidden, check.GapUnproven}, About: "what does not block the gate: power-loss (kills took its place), step-faults (an application got only timed faults in place of faults: standard), changed-subject (the release or a program has changed since the campaign), or a promise without evidence: long-waits (the wait for a hung call was cut short), repeats-hidden (the listing cannot show a repeat) or unproven-promise (any other reason)"},
 		{Path: "targets[].seeds", Shape: form.Number, Lo: 1, Hi: million, Default: "100", About: "minimum number of conclusive runs that checked each of these properties"},
 		{Path: "targets[].max_inconclusive", Shape: form.Percent, Lo: 0, Hi: permille, Default: "10%", About: "maximum share of inconclusive runs in each scenario; such runs never count towards a minimum"},
 		{Path: "targets[].acks", Shape: form.Number, Lo: 0, Hi: million * million, Default: "0", About: "minimum number of acknowledged messages, summed over the conclusive runs"},

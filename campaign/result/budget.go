@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"pestle/reports/subject"
+	"pestle/services/report"
 )
 
 // closeBudgetGaps removes the budget's gap from each scenario whose seeds have together tried all faults.
 func (s *summary) closeBudgetGaps(list []Scenario) {
-	isBudget := func(g subject.Gap) bool { return g.Name == subject.StandardBudget }
+	isBudget := func(g subject.Gap) bool { return g.Name == report.StandardBudget }
 	for _, scenario := range list {
 		if scenario.Subject != nil && s.triedAllFaults(scenario.Name) {
 			scenario.Subject.Gaps = slices.DeleteFunc(slices.Clone(scenario.Subject.Gaps), isBudget)

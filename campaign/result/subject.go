@@ -9,6 +9,7 @@ import (
 	"pestle/internal/format"
 	"pestle/reports"
 	"pestle/reports/subject"
+	"pestle/services/report"
 )
 
 // AddTo adds to a scenario's subject what the run learned about it.
@@ -102,7 +103,7 @@ func printSubject(b *strings.Builder, s *subject.Subject) {
 	}
 	printLine(b, "tested: "+s.String()+shippedImage(s))
 	for _, g := range s.Gaps {
-		if g.Replaced || g.Unproven || g.Name == subject.StepFaults {
+		if g.Replaced || g.Unproven || g.Name == report.StepFaults {
 			printLine(b, "not tested: "+g.String())
 		} else {
 			printLine(b, "not tested: "+describeGap(g))

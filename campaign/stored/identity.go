@@ -13,6 +13,7 @@ import (
 	"pestle/campaign/result"
 	"pestle/internal/textfile"
 	"pestle/reports/subject"
+	"pestle/services/report"
 )
 
 // Identity is the first line of results.ndjson. A campaign can be resumed or merged only
@@ -109,7 +110,7 @@ func (a Identity) SubjectDiffers(old Identity) string {
 
 // replacedInPlans names the replaced faults that are known before a run.
 func replacedInPlans(s *subject.Subject) []string {
-	return slices.DeleteFunc(s.Replaced(), func(name string) bool { return name == subject.StepFaults })
+	return slices.DeleteFunc(s.Replaced(), func(name string) bool { return name == report.StepFaults })
 }
 
 // ReadIdentity reads the identity of the campaign in dir, without reading its records.

@@ -55,7 +55,7 @@ func Digest(text string) string {
 func Parse(name, text string) *template.Template {
 	functions := template.FuncMap{
 		"number": format.Number, "count": func(n int) string { return format.Number(int64(n)) },
-		"share": format.Share, "span": format.Span, "clip": Clip, "link": Link,
+		"share": format.Share, "span": format.Span, "clip": Clip, "link": Link, "glyph": Glyph,
 		"counted": func(n any, noun string) string { return format.Counted(reflect.ValueOf(n).Int(), noun) },
 	}
 	return template.Must(template.New(name).Funcs(functions).Parse(hazardsText + text))

@@ -10,12 +10,6 @@ import (
 // whether it is only named, blocks the gate, or keeps a run from passing.
 type Gap = gap.Gap
 
-// StepFaults names the gap of an application that got timed faults in place of faults at its steps.
-const StepFaults = "step-faults"
-
-// StandardBudget names the gap of the standard faults that were left to other seeds.
-const StandardBudget = "standard-budget"
-
 // AddGaps adds the gaps whose names are new. One that leaves a promise unproven replaces one that does not.
 func (s *Subject) AddGaps(gaps ...Gap) {
 	for _, g := range gaps {

@@ -62,7 +62,7 @@ func (p *packer) title() string {
 		if f.Plan.Target.Absent() {
 			return format.Printable("An application: " + f.cause.Text)
 		}
-		if f.Run.Application != nil {
+		if f.Plan.Demands().IsUsers {
 			return format.Printable("An application on " + p.system() + ": " + f.cause.Text)
 		}
 		return format.Printable(p.system() + ": " + f.cause.Text)

@@ -1,12 +1,12 @@
-package reports
+package report
 
 import (
 	"strings"
 	"testing"
 
-	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
+	"pestle/services/check"
 )
 
 func TestTheLongestDelayIsALowerBound(t *testing.T) {
@@ -40,15 +40,15 @@ func TestTheLongestDelayIsALowerBound(t *testing.T) {
 		"only a restart ended the wait": {[]timed{{59 * minute, appnote.Stalled{}}, {60 * minute, appnote.Handled{Input: input}}}, ""},
 		"the effect was only read late": {nil, ""},
 	} {
-		tally := &applicationTally{handlers: map[string][]string{}, effects: map[string][]int64{}, delays: delays{pending: map[string]*pendingInput{}}}
-		tally.Clock = &ApplicationClock{}
+		tally := &Tally{handlers: map[string][]string{}, effects: map[string][]int64{}, delays: delays{pending: map[string]*pendingInput{}}}
+		tally.Clock = &Clock{}
 		observe := func(each timed) {
 			e := history.AppNote(each.note)
 			e.T = each.at
-			tally.observe(&e)
+			tally.Observe(&e)
 		}
 		observe(timed{1, appnote.TrialBegan{Trial: crash}})
-		tally.observe(&history.Event{T: 2, Ev: history.Attempt, ID: input, Try: 1})
+		tally.Observe(&history.Event{T: 2, Ev: history.Attempt, ID: input, Try: 1})
 		observe(timed{3, appnote.Struck{Trial: crash}})
 		observe(timed{4, appnote.Checked{}})
 		for _, each := range test.then {
@@ -64,7 +64,7 @@ func TestTheLongestDelayIsALowerBound(t *testing.T) {
 func TestAWarningNamesTheReasonAndEachKindOfCutWait(t *testing.T) {
 	const why = "app is connected to 10.0.0.1:5432, which is outside the run"
 	outage := WaitCut{Wait: "outage", Waited: 10 * second, Planned: 900 * second, Why: why}
-	a := &Application{Clock: &ApplicationClock{Stopped: why, Cuts: []WaitCut{outage, outage, {Wait: "drain", Waited: 70 * second, Planned: 3900 * second, Why: why}}}}
+	a := &Application{Clock: &Clock{Stopped: why, Cuts: []WaitCut{outage, outage, {Wait: "drain", Waited: 70 * second, Planned: 3900 * second, Why: why}}}}
 	want := "Time passed normally, because " + why + ". So a long outage lasted 10 seconds instead of 15 minutes, and the drain lasted 70 seconds instead of 65 minutes."
 	if got := a.unskipped(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
@@ -72,10 +72,10 @@ func TestAWarningNamesTheReasonAndEachKindOfCutWait(t *testing.T) {
 }
 
 func TestASecondNoteCorrectsATrial(t *testing.T) {
-	tally := &applicationTally{}
+	tally := &Tally{}
 	for _, what := range []string{"an outage of 15m", "an outage of 17s"} {
 		e := history.AppNote(appnote.Struck{Trial: appnote.Trial{Name: "outage/long-idle", What: what}})
-		tally.observe(&e)
+		tally.Observe(&e)
 	}
 	if len(tally.Trials) != 1 || tally.Trials[0].What != "an outage of 17s" {
 		t.Errorf("got %+v", tally.Trials)
@@ -83,34 +83,20 @@ func TestASecondNoteCorrectsATrial(t *testing.T) {
 }
 
 func TestARepeatThatFailedInAShortWaitSaysSo(t *testing.T) {
-	repeat := &ExactRepeat{Dir: "exact", Status: Failed, Waited: 180 * second}
+	repeat := &ExactRepeat{Dir: "exact", Status: failed, Waited: 180 * second}
 	const want = "The failure recurs with exact jumps of the clock (exact/). That run waited only 3 minutes for the application; pestle replay --real-time waits in full."
-	if got := repeat.sentence(); got != want {
+	if got := repeat.Sentence(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
 func TestTheAdviceOnAStallNamesTheKeyThatSetsItsDeadline(t *testing.T) {
-	stall := checker.Violation{Code: "application-stopped-working", ID: "producer-1-1"}
-	verdict := checker.Verdict{Status: checker.Fail, Properties: []checker.Property{
-		{Slug: checker.ApplicationProgress, Status: checker.Fail, Total: 1, Violations: []checker.Violation{stall}},
-	}}
+	stall := check.Violation{Code: "application-stopped-working", ID: "producer-1-1"}
+	verdict := Verdict{Main: stall, MainProperty: check.ApplicationProgress}
 	for standard, want := range map[bool]string{true: "raise standard.recover_within.", false: "raise phases.drain and phases.recovery."} {
-		run := Run{Application: &Application{Standard: standard}}
-		if got := run.applicationAdvice(verdict); !strings.HasSuffix(got, want) {
+		run := Run{Application: &Application{Standard: standard}, Verdict: verdict}
+		if got := run.advice(); !strings.HasSuffix(got, want) {
 			t.Errorf("got %q, want it to end with %q", got, want)
-		}
-	}
-}
-
-func TestALongWaitIsDrawnShort(t *testing.T) {
-	list := folds{{10 * second, 910 * second}, {920 * second, 4520 * second}}
-	for actual, drawn := range map[int64]int64{5: 5, 310: 11, 910: 13, 915: 18, 4520: 26, 4530: 36} {
-		if got := list.drawn(actual * second); (got+millisecond)/second != drawn {
-			t.Errorf("%d s is drawn at %d ns, want %d s", actual, got, drawn)
-		}
-		if got := list.actual(drawn * second); (got+millisecond)/second != actual {
-			t.Errorf("%d s shows %d ns, want %d s", drawn, got, actual)
 		}
 	}
 }

@@ -1,30 +1,30 @@
-package reports
+package report
 
 import (
 	"slices"
 	"strings"
 
-	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
+	"pestle/services/check"
 )
 
 // This file has what the reports say only about application.invariant.
 
 // hasInvariant reports whether the table of a verdict has a column for the invariant.
-func hasInvariant(verdict checker.Verdict) bool {
-	return slices.ContainsFunc(verdict.Classes, func(c checker.ClassResult) bool { return c.Invariant != nil })
+func hasInvariant(verdict Verdict) bool {
+	return slices.ContainsFunc(verdict.Classes, func(c check.ClassResult) bool { return c.Invariant != nil })
 }
 
 // isInvariantBroken reports whether a run has broken the invariant, promised or not.
-func isInvariantBroken(verdict checker.Verdict) bool {
-	isViolated := func(p checker.Property) bool { return p.Slug == checker.ApplicationInvariant && p.Total > 0 }
-	isTolerated := func(t checker.Tolerated) bool { return t.Promise == string(appnote.Invariant) }
+func isInvariantBroken(verdict Verdict) bool {
+	isViolated := func(p Property) bool { return p.Slug == check.ApplicationInvariant && p.Total > 0 }
+	isTolerated := func(t check.Tolerated) bool { return t.Promise == string(appnote.Invariant) }
 	return slices.ContainsFunc(verdict.Properties, isViolated) || slices.ContainsFunc(verdict.Tolerated, isTolerated)
 }
 
 // invariantAdvice returns the hint for a broken invariant.
-func invariantAdvice(v checker.Violation) string {
+func invariantAdvice(v check.Violation) string {
 	const slowRepair = " If the service repairs this later than the run waited, raise phases.drain."
 	if v.Code == "invariant-never-held" {
 		return "Check that application.invariant prints nothing for correct data, not even a heading or a count, and that the store starts empty." + slowRepair
@@ -36,9 +36,9 @@ func invariantAdvice(v checker.Violation) string {
 }
 
 // explainMaskedInvariant returns a sentence if a broken invariant has left other classes without a result, or "".
-func explainMaskedInvariant(verdict checker.Verdict) string {
-	isMasked := func(c checker.ClassResult) bool {
-		return c.Invariant != nil && c.Invariant.Status == checker.CellInconclusive
+func explainMaskedInvariant(verdict Verdict) string {
+	isMasked := func(c check.ClassResult) bool {
+		return c.Invariant != nil && c.Invariant.Status == check.CellInconclusive
 	}
 	if !isInvariantBroken(verdict) || !slices.ContainsFunc(verdict.Classes, isMasked) {
 		return ""
@@ -48,7 +48,7 @@ func explainMaskedInvariant(verdict checker.Verdict) string {
 
 // withInvariantStated returns the promises of a class as a scenario lists them, where the invariant
 // holds unless the list says otherwise.
-func withInvariantStated(verdict checker.Verdict, promises []string) []string {
+func withInvariantStated(verdict Verdict, promises []string) []string {
 	if hasInvariant(verdict) && !slices.Contains(promises, string(appnote.Invariant)) {
 		return append(promises, appnote.MayBreakInvariant)
 	}

@@ -1,4 +1,4 @@
-package reports
+package report
 
 import (
 	"testing"
@@ -9,7 +9,7 @@ import (
 
 // followFailing returns what a report says after some attempts at equal intervals, and the notes that follow them.
 func followFailing(attempts int, interval int64, then ...appnote.Note) FailingInput {
-	var tally applicationTally
+	var tally Tally
 	observe := func(at int64, note appnote.Note) {
 		e := history.AppNote(note)
 		e.T = at

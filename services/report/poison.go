@@ -1,4 +1,4 @@
-package reports
+package report
 
 import (
 	"fmt"
@@ -53,7 +53,7 @@ type attemptLog struct {
 }
 
 // observeAttempts takes in a line of the history for Application.FailingInputs.
-func (t *applicationTally) observeAttempts(e *history.Event) {
+func (t *Tally) observeAttempts(e *history.Event) {
 	log := &t.attempts
 	switch n := e.AppNote().(type) {
 	case appnote.TrialBegan:
@@ -208,15 +208,4 @@ func (a *Application) countLoops() string {
 		parts = append(parts, format.Counted(tight, "retry loop")+" without a pause")
 	}
 	return strings.Join(parts, " and ")
-}
-
-// failingInputs returns the lines about the inputs that kept failing. The warnings have the others.
-func (s *summary) failingInputs() (text string) {
-	if s.run.Application == nil || s.has(cutProperties) {
-		return ""
-	}
-	for _, sentence := range s.run.Application.describeFailingInputs(false) {
-		text += "  " + Wrap(format.Printable(sentence), 2) + "\n"
-	}
-	return text
 }

@@ -1,11 +1,10 @@
-package reports
+package report
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 
-	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/form"
@@ -15,39 +14,39 @@ import (
 // This file gives the hint about an application's main violation. A hint states only what the run has
 // shown. A cause that the run has not shown is a condition, or is left out.
 
-// applicationAdvice returns the hint for the verdict's main violation, or "".
-func (r Run) applicationAdvice(verdict checker.Verdict) string {
-	slug, v, _ := Subject(verdict)
+// advice returns the hint for the verdict's main violation, or "".
+func (r Run) advice() string {
+	slug, v := r.Verdict.MainProperty, r.Verdict.Main
 	switch {
-	case r.BuiltinApplication && aboutApplication(slug):
+	case r.IsBuiltin && check.IsProperty(slug):
 		return "The application is Pestle's own copier, which commits its offsets in its transactions, so look for the cause in the brokers. The copier's errors are in logs/application-*.log."
-	case slug == checker.ApplicationProgress:
+	case slug == check.ApplicationProgress:
 		return r.stallAdvice(v)
 	case situationAdvice(slug, v) != "":
 		return situationAdvice(slug, v)
-	case slug == checker.ApplicationInvariant:
+	case slug == check.ApplicationInvariant:
 		return invariantAdvice(v)
-	case slug == checker.NoLostEffects:
-		return r.lossAdvice(verdict, v)
+	case slug == check.NoLostEffects:
+		return r.lossAdvice(v)
 	}
 	return map[string]string{
-		checker.NoRepeatedEffects: "To make a second delivery or a retry harmless, record the input's id, or commit its offset, in the same transaction as the effect.",
-		checker.NoPhantomEffects:  "Check that application.effects yields only effects, each with its input's id, and that the application reads only committed messages.",
-		checker.EffectOrder:       "A redelivery, a second instance or a pool of workers can let one input overtake another. Finish each key's inputs one at a time.",
+		check.NoRepeatedEffects: "To make a second delivery or a retry harmless, record the input's id, or commit its offset, in the same transaction as the effect.",
+		check.NoPhantomEffects:  "Check that application.effects yields only effects, each with its input's id, and that the application reads only committed messages.",
+		check.EffectOrder:       "A redelivery, a second instance or a pool of workers can let one input overtake another. Finish each key's inputs one at a time.",
 	}[slug]
 }
 
 // situationAdvice returns the hint for a violation in a backlog, a race or a repeated failure, or "".
-func situationAdvice(slug string, v checker.Violation) string {
+func situationAdvice(slug string, v check.Violation) string {
 	action, _, _ := strings.Cut(v.Trial, "/")
-	isLoss := slug == checker.NoLostEffects && v.Code != setAsideCode
+	isLoss := slug == check.NoLostEffects && v.Code != check.CauseSetAside
 	inBacklog := action == appnote.BacklogKill || action == appnote.BacklogError || v.Trial == "input/backlog"
 	switch {
 	case isLoss && inBacklog:
 		return "Several inputs were waiting when the fault came. If the service takes them as a batch, check that it acknowledges only those that it has finished."
 	case isLoss && action == appnote.Poison:
 		return "The call failed at each attempt for this input, and the input had no effect once the call worked again. Check what the service does after its last retry. If it keeps such inputs, name the place in application.dead_letters."
-	case slug == checker.NoRepeatedEffects && action == appnote.CopyRace:
+	case slug == check.NoRepeatedEffects && action == appnote.CopyRace:
 		return "A second copy came while the first stood before this step. If the service looks for an earlier effect first, make that check and the write atomic, as a unique key does."
 	case action == appnote.KeyRace:
 		return "A second input with the same key came while the first stood before this step. If the service reads a record and writes it back, lock the record or update it in one statement."
@@ -55,7 +54,7 @@ func situationAdvice(slug string, v checker.Violation) string {
 	return ""
 }
 
-func (r Run) stallAdvice(v checker.Violation) string {
+func (r Run) stallAdvice(v check.Violation) string {
 	patience := "phases.drain and phases.recovery"
 	if r.Application != nil && r.Application.Standard {
 		patience = "standard.recover_within" + r.Application.above(appnote.RecoveryWait)
@@ -74,7 +73,7 @@ func (r Run) stallAdvice(v checker.Violation) string {
 }
 
 // lossAdvice returns the hint for a missing effect, or "".
-func (r Run) lossAdvice(verdict checker.Verdict, v checker.Violation) string {
+func (r Run) lossAdvice(v check.Violation) string {
 	a := r.Application
 	raise := "raise phases.drain" + a.above(appnote.DrainWait) + "."
 	slowRetry := "If the input only waits for a retry or redelivery that takes longer than this run waited, " + raise
@@ -83,7 +82,7 @@ func (r Run) lossAdvice(verdict checker.Verdict, v checker.Violation) string {
 		return "The store dropped an effect that it had shown. Check that it writes each commit to disk before it confirms it, and that nothing overwrites or deletes effects."
 	case v.Code == "input-lost-in-store":
 		return "The service never got this input, so its handler is not the cause. Check that the store writes each message to disk before it confirms it, that its queue or session is durable, and that the sender waits for that confirmation."
-	case v.Code == setAsideCode:
+	case v.Code == check.CauseSetAside:
 		return ""
 	case strings.Contains(v.Detail, appnote.PendingList):
 		return "The input is not lost, but no instance took it from its queue. Check how long the claim of a worker that has gone lasts. If you accept that delay, " + raise
@@ -95,8 +94,8 @@ func (r Run) lossAdvice(verdict checker.Verdict, v checker.Violation) string {
 		return "No fault was near this input, so check that the application does not filter it out. " + slowRetry
 	}
 	// The sender got no answer, so the process that accepts the inputs was hit.
-	resent := slices.ContainsFunc(r.Timeline, func(e TimelineEvent) bool { return e.Code == StepSendUnknown })
-	cameAgain := faultClassOf(v) == appnote.Crash && !resent && r.wasHandledAfterItsFault(v.ID)
+	resent := slices.ContainsFunc(r.Timeline, func(e Moment) bool { return e.SendUnknown })
+	cameAgain := a.classOf(v) == appnote.Crash && !resent && r.wasHandledAfterItsFault(v.ID)
 	hasSomeEffects := len(strings.Fields(v.Effect)) < len(a.Effects)
 	if cameAgain && hasSomeEffects {
 		return "An instance got the input again after the fault, and did not make the missing effect. If the service skips an input that already has one of its effects, let it make the others too, or record all of them in one transaction, for example with an outbox."
@@ -107,7 +106,7 @@ func (r Run) lossAdvice(verdict checker.Verdict, v checker.Violation) string {
 	if strings.Contains(v.Detail, unseenQueue) && !a.listsPending {
 		slowRetry = "If its queue is in a database, list the waiting inputs with application.pending. " + slowRetry
 	}
-	return strings.TrimSpace(a.stepAdvice(verdict, v, resent) + " " + slowRetry)
+	return strings.TrimSpace(a.stepAdvice(r.Verdict, v, resent) + " " + slowRetry)
 }
 
 // unseenQueue is in the detail of a missing effect whose input may be in a queue that Pestle cannot see.
@@ -145,19 +144,19 @@ func (a *Application) longestCut(wait appnote.Wait) (length int64, found bool) {
 // wasHandledAfterItsFault reports whether the timeline shows an instance with an input, then a fault, and
 // then that instance with the input again. Another instance may be a later stage of the work.
 func (r Run) wasHandledAfterItsFault(input string) bool {
-	fault := slices.IndexFunc(r.Timeline, func(e TimelineEvent) bool { return e.Code == StepFaultEnded })
+	fault := slices.IndexFunc(r.Timeline, func(e Moment) bool { return e.FaultEnded })
 	if fault < 0 {
 		return false
 	}
-	return slices.ContainsFunc(r.Timeline[:fault], func(before TimelineEvent) bool {
-		isRepeated := func(after TimelineEvent) bool { return after.Text == before.Text }
+	return slices.ContainsFunc(r.Timeline[:fault], func(before Moment) bool {
+		isRepeated := func(after Moment) bool { return after.Text == before.Text }
 		return strings.HasSuffix(before.Text, " handles "+input) && slices.ContainsFunc(r.Timeline[fault:], isRepeated)
 	})
 }
 
 // stepAdvice returns what follows from the step at which a fault met the input of a violation, or "".
-func (a *Application) stepAdvice(verdict checker.Verdict, v checker.Violation, resent bool) string {
-	i := slices.IndexFunc(a.Trials, func(t ApplicationTrial) bool { return t.Name == v.Trial && t.Input == v.ID })
+func (a *Application) stepAdvice(verdict Verdict, v check.Violation, resent bool) string {
+	i := slices.IndexFunc(a.Trials, func(t Trial) bool { return t.Name == v.Trial && t.Input == v.ID })
 	if i < 0 || a.Trials[i].Step < 1 || a.Trials[i].Step > len(a.Steps) {
 		return ""
 	}
@@ -167,7 +166,7 @@ func (a *Application) stepAdvice(verdict checker.Verdict, v checker.Violation, r
 	switch {
 	case resent:
 		return "The input was sent again and accepted, but the retry did not finish the work. Make the writes in one transaction, for example with an outbox, or let a retry repeat all of them. If an HTTP status of 409 means \"still in progress\" for you, list it in application.send.http.unknown."
-	case faultClassOf(v) == appnote.FailedCall || faultClassOf(v) == appnote.SilentPeer:
+	case a.classOf(v) == appnote.FailedCall || a.classOf(v) == appnote.SilentPeer:
 		return fmt.Sprintf("Step %d failed for this input, and no later try had an effect. Check that the application notices this failure, and retries or gives the input back.", step.Number)
 	case action == history.AtStepKillProcess && !plainKillLoses:
 		return "The instance outlived its child process, and did not finish that process's input. Make it requeue the input of a child that dies."
@@ -176,7 +175,7 @@ func (a *Application) stepAdvice(verdict checker.Verdict, v checker.Violation, r
 	case action != history.AtStepKill:
 		return ""
 	}
-	earlier := slices.DeleteFunc(slices.Clone(a.Steps[:step.Number-1]), func(s ApplicationStep) bool { return s.Process != step.Process })
+	earlier := slices.DeleteFunc(slices.Clone(a.Steps[:step.Number-1]), func(s Step) bool { return s.Process != step.Process })
 	if killed := slices.DeleteFunc(slices.Clone(earlier), a.sparedAKill); len(killed) > 0 {
 		earlier = killed // the budget leaves out the kills at steps that change nothing
 	}
@@ -199,40 +198,35 @@ func (a *Application) stepAdvice(verdict checker.Verdict, v checker.Violation, r
 }
 
 // sparedAKill reports whether the run had no kill before a step.
-func (a *Application) sparedAKill(step ApplicationStep) bool {
-	return !slices.ContainsFunc(a.Trials, func(t ApplicationTrial) bool { return t.isKillBefore(step) })
+func (a *Application) sparedAKill(step Step) bool {
+	return !slices.ContainsFunc(a.Trials, func(t Trial) bool { return t.isKillBefore(step) })
 }
 
-func (t ApplicationTrial) isKillBefore(step ApplicationStep) bool {
+func (t Trial) isKillBefore(step Step) bool {
 	return t.Step == step.Number && strings.HasPrefix(t.Name, history.AtStepKill+"/")
 }
 
 // killLoses reports whether the kill before a step has caused a loss.
-func (a *Application) killLoses(verdict checker.Verdict, step ApplicationStep) bool {
-	verdict.Properties = slices.DeleteFunc(slices.Clone(verdict.Properties), func(p checker.Property) bool { return p.Slug != checker.NoLostEffects })
+func (a *Application) killLoses(verdict Verdict, step Step) bool {
+	verdict.Properties = slices.DeleteFunc(slices.Clone(verdict.Properties), func(p Property) bool { return p.Slug != check.NoLostEffects })
 	failed := failedTrials(verdict)
-	return slices.ContainsFunc(a.Trials, func(t ApplicationTrial) bool {
+	return slices.ContainsFunc(a.Trials, func(t Trial) bool {
 		return t.isKillBefore(step) && failed[t.Name] != nil
 	})
 }
 
-// faultClassOf returns the class of the fault that a violation is held against, or "".
-func faultClassOf(v checker.Violation) appnote.Class {
-	return appnote.Trial{Name: v.Trial, Class: appnote.Class(v.FaultClass)}.ClassOrDefault()
+// classOf returns the class of the fault that a violation is held against, or "". a may be nil.
+func (a *Application) classOf(v check.Violation) appnote.Class {
+	if v.FaultClass != "" || a == nil {
+		return appnote.Class(v.FaultClass)
+	}
+	if i := slices.IndexFunc(a.Trials, func(t Trial) bool { return t.Name == v.Trial }); i >= 0 {
+		return appnote.Class(a.Trials[i].Class)
+	}
+	return ""
 }
 
-// splitRemedies returns the project's remedies, which are all about outages, as those for the main
-// violation or those for a further finding. It returns none if the diagnosis already names the setting.
-func (r Run) splitRemedies(verdict checker.Verdict) (main, further []string) {
-	if r.hasLossySetting() {
-		return nil, nil
-	}
-	_, v, _ := Subject(verdict)
-	if v.Trial == "" || faultClassOf(v) == appnote.Outage {
-		return r.Remedies, nil
-	}
-	for _, remedy := range r.Remedies {
-		further = append(further, "For a loss after an outage: "+remedy)
-	}
-	return nil, further
+// mayFollowOutage reports whether an outage may have caused the main violation.
+func (r Run) mayFollowOutage() bool {
+	return r.Verdict.Main.Trial == "" || r.Application.classOf(r.Verdict.Main) == appnote.Outage
 }

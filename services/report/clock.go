@@ -1,4 +1,4 @@
-package reports
+package report
 
 import (
 	"cmp"
@@ -13,8 +13,8 @@ import (
 
 // This file says how time passed in the test of an application, and how long faults delayed its work.
 
-// ApplicationClock describes the time of a run that was asked to skip idle time. Times are in ns.
-type ApplicationClock struct {
+// Clock describes the time of a run that was asked to skip idle time. Times are in ns.
+type Clock struct {
 	RunTime int64     `json:"run_time"`          // the time that passed for the application, from the first event to the last
 	Skipped int64     `json:"skipped"`           // the part of it in which every process slept, and which took no real time
 	Stopped string    `json:"stopped,omitempty"` // why time passed normally from some point on
@@ -23,7 +23,7 @@ type ApplicationClock struct {
 	late   bool // a jump has made a timer of the application late
 	began  int64
 	workAt int64 // the time of the latest event that the overview chart shows
-	quiet  []fold
+	quiet  []Span
 }
 
 // WaitCut is a long wait that was ended early, because too little of it could be skipped.
@@ -36,28 +36,29 @@ type WaitCut struct {
 
 // ExactRepeat says what happened when a failure that rests on a deadline was repeated with exact jumps.
 type ExactRepeat struct {
-	Dir    string  `json:"dir"`    // the directory of that run, within this run's
-	Status Outcome `json:"status"` // its outcome; inconclusive if it passed only with a wait that was cut
+	Dir    string `json:"dir"`    // the directory of that run, within this run's
+	Status string `json:"status"` // its outcome, like that of a run; inconclusive if it passed only with a wait that was cut
 
 	Waited int64 `json:"waited,omitempty"` // if it failed after a wait for the application that was cut, the length of that wait in ns
 }
 
-func (r *ExactRepeat) sentence() string {
+// Sentence says what the repeat has shown.
+func (r *ExactRepeat) Sentence() string {
 	const counts = " The failure still counts, because nothing shows that a jump caused it. pestle replay --real-time repeats it without jumps."
 	repeat := " with exact jumps of the clock (" + r.Dir + "/)."
 	switch r.Status {
-	case Failed:
+	case failed:
 		if r.Waited > 0 {
 			return "The failure recurs" + repeat + " That run waited only " + roughly(r.Waited) + " for the application; pestle replay --real-time waits in full."
 		}
 		return "The failure recurs" + repeat
-	case Passed:
+	case passed:
 		return "The failure did not recur" + repeat + counts
 	}
 	return "The fault could not be repeated in full" + repeat + counts
 }
 
-func (c *ApplicationClock) observe(e *history.Event) {
+func (c *Clock) observe(e *history.Event) {
 	c.began = cmp.Or(c.began, e.T)
 	c.RunTime = e.T - c.began
 	c.findQuietWait(e)
@@ -71,17 +72,25 @@ func (c *ApplicationClock) observe(e *history.Event) {
 	}
 }
 
-// duration describes how long a run took, and how much time passed in it if that differs.
-func (r Run) duration() string {
-	if a := r.Application; a != nil && a.Clock != nil && a.Clock.Skipped >= second {
-		return format.Span(r.Elapsed) + " for " + roughly(a.Clock.RunTime) + " of the run's time"
+// Span is a part of a run. Its times are those of the history.
+type Span struct{ From, To int64 }
+
+// longestUsualWait is the time without work beyond which a chart shortens a wait.
+const longestUsualWait = 20 * second
+
+func (c *Clock) findQuietWait(e *history.Event) {
+	isWork := e.Ev == history.Ack || e.Ev == history.Fault || e.Ev == history.Phase || e.What == history.NoteEffect
+	if !isWork {
+		return
 	}
-	return format.Span(r.Elapsed)
+	if c.workAt > 0 && e.T-c.workAt > longestUsualWait {
+		c.quiet = append(c.quiet, Span{c.workAt, e.T})
+	}
+	c.workAt = e.T
 }
 
 // roughly formats a long time in whole seconds or minutes.
 func roughly(ns int64) string {
-	const minute = 60 * second
 	if ns < 2*minute {
 		return format.Counted(ns/second, "second")
 	}
@@ -130,7 +139,7 @@ func (a *Application) longestDelay() string {
 	if a == nil || len(a.Trials) == 0 {
 		return ""
 	}
-	t := slices.MaxFunc(a.Trials, func(x, y ApplicationTrial) int { return cmp.Compare(x.Delay, y.Delay) })
+	t := slices.MaxFunc(a.Trials, func(x, y Trial) int { return cmp.Compare(x.Delay, y.Delay) })
 	if t.Delay < mentionedDelay {
 		return ""
 	}
@@ -143,7 +152,7 @@ func (a *Application) longestDelay() string {
 	return text
 }
 
-func (t ApplicationTrial) delay() string {
+func (t Trial) delay() string {
 	if t.DelayUncertain {
 		return "at least " + roughly(t.Delay)
 	}
@@ -174,7 +183,7 @@ type pendingInput struct {
 
 // observe takes in a line of the history. It returns the delay of an input that has had all its
 // effects, as a trial that has only its name and that delay.
-func (d *delays) observe(e *history.Event) (delayed ApplicationTrial) {
+func (d *delays) observe(e *history.Event) (delayed Trial) {
 	last := len(d.spans) - 1
 	if e.Ev == history.Attempt && e.Try == 1 && last >= 0 {
 		d.pending[e.ID] = &pendingInput{span: last, sentAt: e.T, lacks: slices.Clone(d.effects)}
@@ -213,10 +222,10 @@ func (d *delays) observe(e *history.Event) (delayed ApplicationTrial) {
 }
 
 // measure counts only the time in which the input certainly had no effect, and no fault was active.
-func (d *delays) measure(id string, in *pendingInput, foundAt int64) ApplicationTrial {
+func (d *delays) measure(id string, in *pendingInput, foundAt int64) Trial {
 	span := d.spans[in.span]
 	if span.to == 0 {
-		return ApplicationTrial{}
+		return Trial{}
 	}
 	from := max(span.to, in.sentAt)
 	until := max(in.seenAt, d.readAt)
@@ -224,5 +233,5 @@ func (d *delays) measure(id string, in *pendingInput, foundAt int64) Application
 	for _, later := range d.spans[in.span+1:] {
 		delay -= max(min(cmp.Or(later.to, until), until)-later.from, 0)
 	}
-	return ApplicationTrial{Name: span.name, Delay: delay, DelayedInput: id, DelayUncertain: 10*delay < 9*(foundAt-from), foundAfter: foundAt - in.sentAt}
+	return Trial{Name: span.name, Delay: delay, DelayedInput: id, DelayUncertain: 10*delay < 9*(foundAt-from), foundAfter: foundAt - in.sentAt}
 }

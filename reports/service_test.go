@@ -8,7 +8,7 @@ import (
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/scenarios"
-	"pestle/services/check"
+	"pestle/services/report"
 	"pestle/workload"
 )
 
@@ -100,47 +100,6 @@ func TestReportsShowTheTableAndEachDistinctFinding(t *testing.T) {
 	}
 }
 
-func TestDeadLetterWarningSaysHowToMakeItFail(t *testing.T) {
-	verdict := checker.Verdict{
-		Classes: []checker.ClassResult{{Class: "crash", Promises: []string{"no-loss"}}},
-		Tolerated: []checker.Tolerated{
-			{Class: "crash", Promise: "no-repeat", Total: 1},
-			{Class: "crash", Promise: "no-dead-letter", Total: 2, Example: check.Violation{Headline: "input a is set aside", Detail: "it is in a list"}},
-		},
-	}
-	const want = "Input a is set aside: it is in a list. There are 2 such cases. To make this fail the run: --set 'application.promises.crash=[no-loss,no-dead-letter]'"
-	if got := strings.Join(new(Application).ToleratedWarnings(verdict), "\n"); got != want {
-		t.Errorf("got %q", got)
-	}
-}
-
-func TestHintFollowsFromTheSteps(t *testing.T) {
-	a := &Application{Standard: true, Steps: []ApplicationStep{{Number: 1, Name: "the ack"}, {Number: 2, Name: "a read without a kill"}, {Number: 3, Name: "the insert"}}, Trials: []ApplicationTrial{
-		{Name: "kill/ack", Step: 1, Input: "a"}, {Name: "kill/insert", Step: 3, Input: "b"}, {Name: "hold-kill/insert", Step: 3, Input: "c"},
-	}}
-	for want, verdict := range map[string]checker.Verdict{
-		"A crash does this even before the first":  losing(lossIn("crash", "kill/insert", "b"), lossIn("crash", "kill/ack", "a")),
-		"The input did not come back after step 1": losing(lossIn("crash", "kill/insert", "b")),
-		"Other threads wrote":                      losing(lossIn("crash", "hold-kill/insert", "c")),
-		"If the input only waits for a retry":      losing(lossIn("crash", "hold-kill/insert", "c"), lossIn("crash", "kill/insert", "b")),
-		"If the input only waits":                  losing(lossIn("crash", "kill/insert", "another")),
-	} {
-		if got := (Run{Application: a}).applicationAdvice(verdict); !strings.HasPrefix(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
-func TestHintSaysThatAnInputCameBack(t *testing.T) {
-	for again, cameBack := range map[string]bool{"worker-1 handles b": true, "relay-1 handles b": false} {
-		run := Run{Application: &Application{Standard: true}, Timeline: []TimelineEvent{{Text: "worker-1 handles b"}, {Code: StepFaultEnded}, {Text: again}}}
-		hint := run.applicationAdvice(losing(lossIn("crash", "kill/insert", "b")))
-		if strings.Contains(hint, "got the input again") != cameBack {
-			t.Errorf("after %q, the hint is %q", again, hint)
-		}
-	}
-}
-
 func TestTimelineLeavesOutTheFaultsOfLaterTrials(t *testing.T) {
 	trial := func(at int64, name string) history.Event {
 		e := history.AppNote(appnote.TrialBegan{Trial: appnote.Trial{Name: name}})
@@ -155,7 +114,7 @@ func TestTimelineLeavesOutTheFaultsOfLaterTrials(t *testing.T) {
 }
 
 func TestErrorAfterSomeFaultsDoesNotSayThatNothingWasTested(t *testing.T) {
-	run := Run{HarnessError: "application.send.command exited", Application: &Application{Trials: []ApplicationTrial{{TookEffect: true}}}}
+	run := Run{HarnessError: "application.send.command exited", Application: &Application{Trials: []report.Trial{{TookEffect: true}}}}
 	if got := headline(run, checker.Verdict{}); got != "The run ended with an error after 1 fault: application.send.command exited" {
 		t.Errorf("got %q", got)
 	}
@@ -177,26 +136,11 @@ func TestTimelineHasAFailedCallOnce(t *testing.T) {
 	for _, e := range []history.Event{{Pos: "kill/a", Text: "a crash"}, {Pos: "silence/a", Text: "a silence"}, {Pos: "silence/a", Text: "a long silence"}} {
 		e.Ev = history.Note
 		e.What = history.NoteAppStruck
-		b.addApplicationStep(&e)
+		b.addServiceStep(&e)
 	}
 	if len(b.steps) != 1 || b.steps[0].Text != "fault: a long silence" {
 		t.Errorf("got %+v", b.steps)
 	}
-}
-
-func warningsAfter(notes ...appnote.Note) string {
-	plan := scenarios.Plan{Standard: &scenarios.Standard{}}
-	plan.Workload.Application = &scenarios.Application{Command: []string{"service"}, Instances: 1}
-	x := NewExtract(plan, checker.Verdict{})
-	for _, note := range notes {
-		e := history.AppNote(note)
-		x.Observe(&e)
-	}
-	return strings.Join(x.Application().Warnings(), "\n")
-}
-
-func TestASwallowedSignalGetsAWarning(t *testing.T) {
-	wantParts(t, warningsAfter(appnote.Caveat{Kind: appnote.SignalSwallowed, Text: "Use exec."}), "Use exec.")
 }
 
 func TestAPassCountsWhatWentWrongAndWhatWasLeftOut(t *testing.T) {
@@ -211,15 +155,6 @@ func TestAPassCountsWhatWentWrongAndWhatWasLeftOut(t *testing.T) {
 	wantParts(t, html, counts, "held (5 of 8 faults)", "late or hidden repeat")
 }
 
-func TestHintNamesTheLastStepThatLoses(t *testing.T) {
-	for want, answers := range map[string]bool{"make it after step 3": false, "queue or table until step 3": true} {
-		a := &Application{Standard: true, Steps: []ApplicationStep{{Number: 1, answers: answers}, {Number: 2}, {Number: 3}}, Trials: []ApplicationTrial{
-			{Name: "kill/a", Step: 1, Input: "a"}, {Name: "kill/b", Step: 2, Input: "b"}, {Name: "kill/c", Step: 3, Input: "c"},
-		}}
-		wantParts(t, Run{Application: a}.applicationAdvice(losing(lossIn("crash", "kill/b", "b"), lossIn("crash", "kill/c", "c"))), want)
-	}
-}
-
 func TestAStoresSettingIsNoRemedyForACrashOfTheService(t *testing.T) {
 	for class, want := range map[string]int{"outage": 1, "crash": 0} {
 		main, _ := Run{Remedies: []string{"Set appendonly."}}.splitRemedies(losing(lossIn(class, "trial", "a")))
@@ -229,10 +164,14 @@ func TestAStoresSettingIsNoRemedyForACrashOfTheService(t *testing.T) {
 	}
 }
 
-func TestASilenceThatOnlyTCPEndsGetsAWarning(t *testing.T) {
-	silence := appnote.Struck{Trial: appnote.Trial{Name: "idle-silence/db", What: "a silence of db"}}
-	wantParts(t, warningsAfter(silence, appnote.Restored{TCPLimit: 7875 * second}), "After a silence of db", "TCP would take 131 minutes")
-	if got := warningsAfter(silence, appnote.Restored{TCPLimit: 90 * second}); got != "" {
-		t.Errorf("a short keepalive gets the warning %q", got)
-	}
+func TestAnUndecidedOrUnfinishedFaultHasNotPassed(t *testing.T) {
+	verdict := checker.Verdict{Status: checker.Inconclusive, Undecided: []checker.Undecided{{Trial: "kill/a"}}}
+	closed := history.Event{What: history.NoteAppClosed}
+	_, html := applicationReports(t, verdict,
+		history.Event{What: history.NoteAppStep, Try: 1, Text: "the ack"}, closed,
+		history.Event{What: history.NoteAppStruck, Try: 1, Pos: "kill/a"}, closed,
+		history.Event{What: history.NoteAppStruck, Try: 1, Pos: "reset/a"}, closed,
+		history.Event{What: history.NoteAppStruck, Try: 1, Pos: "hold/a"},
+	)
+	wantParts(t, html, "kill before (undecided)", "reset<", "hold (not finished)")
 }

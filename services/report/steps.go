@@ -1,23 +1,25 @@
-package reports
+package report
 
 import (
 	"cmp"
+	_ "embed" // the templates
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/appnote"
 	"pestle/internal/format"
-	"pestle/reports/page"
+	"pestle/services/check"
 )
 
 // This file shows an application's steps with the faults at them, and its last log lines.
 
-// applicationView is an Application together with its verdict.
-type applicationView struct {
+// Page is the data of the Templates: an Application together with its verdict.
+type Page struct {
+	Hints []string // follow the further findings; the caller sets them
+
 	Columns  []string // the promises that head the table
 	Classes  []classView
 	Findings []string // the distinct findings besides the main one
@@ -25,20 +27,20 @@ type applicationView struct {
 	Failing  []string // sentences about the inputs that kept failing
 	Steps    []stepView
 	Others   []trialView // the trials that were not aimed at a step
-	Logs     []ApplicationInstance
+	Logs     []Instance
 }
 
 type stepView struct {
-	ApplicationStep
+	Step
 	Trials []trialView
 	Failed bool
 }
 
 type trialView struct {
 	Label  string
-	After  bool    // the fault came after its step, not before
-	Status Outcome // Inconclusive if the fault did not take effect, or did harm that the promises allow
-	Result string  // what follows the label, or "" for a pass
+	After  bool   // the fault came after its step, not before
+	Status string // inconclusive if the fault did not take effect, or did harm that the promises allow
+	Result string // what follows the label, or "" for a pass
 }
 
 // Text returns the label, with the result unless that is a pass.
@@ -46,17 +48,21 @@ func (t trialView) Text() string {
 	return strings.TrimSpace(t.Label + " " + t.Result)
 }
 
-// Glyph returns the symbol of the result.
-func (t trialView) Glyph() string { return page.Glyph(string(t.Status)) }
+// Templates defines the HTML templates service-classes, service-steps and service-logs, whose data is a *Page.
+// They use the functions clip, link and glyph.
+//
+//go:embed page.html.tmpl
+var Templates string
 
-// view returns nil if a is nil.
-func (a *Application) view(verdict checker.Verdict) *applicationView {
+// Page returns nil without a service of the user's.
+func (r Run) Page() *Page {
+	a, verdict := r.Application, r.Verdict
 	if a == nil {
 		return nil
 	}
-	v := &applicationView{Logs: slices.DeleteFunc(slices.Clone(a.Instances), func(in ApplicationInstance) bool { return in.Log == nil })}
+	v := &Page{Logs: slices.DeleteFunc(slices.Clone(a.Instances), func(in Instance) bool { return in.Log == nil })}
 	for _, s := range a.Steps {
-		v.Steps = append(v.Steps, stepView{ApplicationStep: s})
+		v.Steps = append(v.Steps, stepView{Step: s})
 	}
 	v.Classes = viewClasses(verdict)
 	v.Columns = columnsOf(verdict)
@@ -88,29 +94,29 @@ const failsHere = "FAILS"
 
 // viewTrial returns a trial with its result. Another input that a fault at a step has hit was not at
 // that step, so its violation says nothing about the step.
-func viewTrial(t ApplicationTrial, verdict checker.Verdict) trialView {
+func viewTrial(t Trial, verdict Verdict) trialView {
 	inputs := failedTrials(verdict)[t.Name]
-	allowed := slices.IndexFunc(verdict.Tolerated, func(x checker.Tolerated) bool { return slices.Contains(x.Trials, t.Name) })
-	isUndecided := slices.ContainsFunc(verdict.Undecided, func(u checker.Undecided) bool { return u.Trial == t.Name })
+	allowed := slices.IndexFunc(verdict.Tolerated, func(x check.Tolerated) bool { return slices.Contains(x.Trials, t.Name) })
+	isUndecided := slices.ContainsFunc(verdict.Undecided, func(u check.Undecided) bool { return u.Trial == t.Name })
 	elsewhere := t.Step > 0 && t.Input != "" && !slices.Contains(inputs, t.Input) && !slices.Contains(inputs, "")
 	switch {
 	case !t.TookEffect:
-		return trialView{Label: t.What, Status: Inconclusive, Result: "(not reached)"}
+		return trialView{Label: t.What, Status: inconclusive, Result: "(not reached)"}
 	case inputs == nil && t.Unfinished:
-		return trialView{Label: t.What, Status: Inconclusive, Result: "(not finished)"}
+		return trialView{Label: t.What, Status: inconclusive, Result: "(not finished)"}
 	case inputs == nil && isUndecided:
-		return trialView{Label: t.What, Status: Inconclusive, Result: "(undecided)"}
+		return trialView{Label: t.What, Status: inconclusive, Result: "(undecided)"}
 	case inputs == nil && allowed >= 0 && verdict.Tolerated[allowed].Promise == string(appnote.NoRepeat):
-		return trialView{Label: t.What, Status: Passed, Result: "(allowed repeat)"}
+		return trialView{Label: t.What, Status: passed, Result: "(allowed repeat)"}
 	case inputs == nil && allowed >= 0:
 		harm := map[appnote.Promise]string{appnote.NoLoss: "loss", appnote.Recovery: "stall", appnote.NoDeadLetter: "dead letter", appnote.Invariant: "broken invariant"}
-		return trialView{Label: t.What, Status: Inconclusive, Result: "(allowed " + harm[appnote.Promise(verdict.Tolerated[allowed].Promise)] + ")"}
+		return trialView{Label: t.What, Status: inconclusive, Result: "(allowed " + harm[appnote.Promise(verdict.Tolerated[allowed].Promise)] + ")"}
 	case inputs == nil:
-		return trialView{Label: t.What, Status: Passed}
+		return trialView{Label: t.What, Status: passed}
 	case elsewhere:
-		return trialView{Label: t.What, Status: Failed, Result: "(fails for another input)"}
+		return trialView{Label: t.What, Status: failed, Result: "(fails for another input)"}
 	}
-	return trialView{Label: t.What, Status: Failed, Result: failsHere}
+	return trialView{Label: t.What, Status: failed, Result: failsHere}
 }
 
 // labelOf returns the short name of a fault at a step.
@@ -124,11 +130,11 @@ func labelOf(action string) string {
 }
 
 // failedTrials returns, by trial, the inputs of its violations. A failure to recover has the input "".
-func failedTrials(verdict checker.Verdict) map[string][]string {
+func failedTrials(verdict Verdict) map[string][]string {
 	failed := map[string][]string{}
 	for _, p := range verdict.Properties {
 		for _, v := range p.Violations {
-			if p.Slug == checker.ApplicationProgress {
+			if p.Slug == check.ApplicationProgress {
 				v.ID = ""
 			}
 			failed[v.Trial] = append(failed[v.Trial], v.ID)
@@ -184,7 +190,7 @@ func (a *Application) gap() string {
 		return fmt.Sprintf("no fault reached %d of the application's %d steps", len(reached), len(a.Steps))
 	}
 	for _, name := range a.programs {
-		if !slices.ContainsFunc(a.Steps, func(s ApplicationStep) bool { return s.Process == name }) {
+		if !slices.ContainsFunc(a.Steps, func(s Step) bool { return s.Process == name }) {
 			return "only timed faults were used on " + cmp.Or(name, "application.command") + ", of which no step was found"
 		}
 	}
@@ -194,8 +200,8 @@ func (a *Application) gap() string {
 // mentionedTCPLimit is the time from which the summary warns that only TCP ends a silence.
 const mentionedTCPLimit = 6 * minute
 
-// Warnings returns sentences about what the run did not test. a may be nil.
-func (a *Application) Warnings() (list []string) {
+// warnings returns sentences about what the run did not test. a may be nil.
+func (a *Application) warnings() (list []string) {
 	if a == nil {
 		return nil
 	}
@@ -241,107 +247,9 @@ func (a *Application) budgetWarning() string {
 	return a.overBudget() + " Consecutive seeds take turns. To inject all in one run: " + largerBudget
 }
 
-// Begun returns the names of the standard faults that the run has tried. With OverBudget, they are all.
-func (a *Application) Begun() []string { return a.begun }
-
 // missedJoin reports whether a spare instance could not start.
 func (a *Application) missedJoin() bool {
-	return slices.ContainsFunc(a.Trials, func(t ApplicationTrial) bool {
+	return slices.ContainsFunc(a.Trials, func(t Trial) bool {
 		return !t.TookEffect && strings.HasPrefix(t.Name, "deploy/") && strings.HasSuffix(t.Name, "/join")
 	})
-}
-
-// applicationSteps returns the steps of an input, and the faults at each.
-func (s *summary) applicationSteps() string {
-	v := s.run.Application.view(s.verdict)
-	if v == nil || len(v.Steps) == 0 {
-		return ""
-	}
-	text := "Steps of one input, and the faults at each:\n"
-	steps := v.Steps
-	if s.has(cutPassedSteps) {
-		steps = aroundFailure(v.Steps, s.mainStep())
-	}
-	if len(steps) == 0 {
-		return "The report shows the faults at the " + format.Counted(int64(len(v.Steps)), "step") + " of an input.\n"
-	}
-	if len(steps) < len(v.Steps) {
-		text = fmt.Sprintf("Steps of one input (%d of %d), and the faults at each:\n", len(steps), len(v.Steps))
-	}
-	for _, step := range steps {
-		tried := s.faultsAt(step)
-		line := strings.TrimPrefix(step.Process+": ", ": ") + step.Name
-		if step.Sample != "" {
-			line += fmt.Sprintf(" (%.40s)", step.Sample)
-		}
-		mark := " "
-		if step.Failed {
-			mark = s.paint(string(Failed), ">")
-		}
-		const indent = 6
-		text += fmt.Sprintf("%s %2d  %s\n", mark, step.Number, Wrap(format.Printable(line+": "+cmp.Or(strings.Join(tried, ", "), "none")), indent))
-	}
-	return text
-}
-
-// mainStep returns the number of the step whose fault has caused the main violation, or 0.
-func (s *summary) mainStep() int {
-	_, main, _ := Subject(s.verdict)
-	trials := s.run.Application.Trials
-	if i := slices.IndexFunc(trials, func(t ApplicationTrial) bool { return t.Name == main.Trial }); i >= 0 {
-		return trials[i].Step
-	}
-	return 0
-}
-
-// aroundFailure returns the step with a number, or else the first one at which a fault failed, with its
-// neighbours. It returns nil if no fault failed at a step.
-func aroundFailure(steps []stepView, number int) []stepView {
-	at := slices.IndexFunc(steps, func(s stepView) bool { return s.Failed && s.Number == number })
-	if at < 0 {
-		at = slices.IndexFunc(steps, func(s stepView) bool { return s.Failed })
-	}
-	if at < 0 {
-		return nil
-	}
-	return steps[max(0, at-1):min(len(steps), at+2)]
-}
-
-// faultsAt describes the faults at a step. A summary that was cut only counts those that passed.
-func (s *summary) faultsAt(step stepView) (list []string) {
-	const fitsALine = 3
-	passed := 0
-	for _, t := range step.Trials {
-		if t.Status == Passed && s.has(cutPassedFaults) && len(step.Trials) > fitsALine {
-			passed++
-		} else {
-			list = append(list, t.Text())
-		}
-	}
-	if passed > 0 {
-		list = append(list, fmt.Sprintf("%d passed", passed))
-	}
-	return list
-}
-
-// applicationLogs quotes the last log lines of an application that has violated a property.
-func (s *summary) applicationLogs() (text string) {
-	const mostLines = 3
-	mostLogs := 4
-	if s.has(cutLogs) {
-		mostLogs = 1
-	}
-	v := s.run.Application.view(s.verdict)
-	slug, _, _ := Subject(s.verdict)
-	lastLinesExplain := slug == checker.ApplicationProgress // the timeline has the lines about an input
-	if v == nil || !aboutApplication(slug) || s.has(cutLogs) && !lastLinesExplain {
-		return ""
-	}
-	for _, in := range v.Logs[:min(len(v.Logs), mostLogs)] {
-		text += "Last log lines of " + format.Printable(in.Name) + ":\n"
-		for _, line := range in.Log[max(0, len(in.Log)-mostLines):] {
-			text += "  " + wrapFrom(format.Printable(line), 2, 4) + "\n"
-		}
-	}
-	return text
 }
