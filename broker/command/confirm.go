@@ -63,10 +63,7 @@ func (n *clusterNode) confirmSkip(cmd *cobra.Command, query url.Values) error {
 	}
 	var preview brokerapi.Seek
 	_, err := n.decode(cmd.Context(), brokerapi.Request{Method: http.MethodGet, Path: "/channel/seek", Query: query}, &preview)
-	switch {
-	case brokerapi.CodeOf(err) == "METHOD_NOT_ALLOWED":
-		return confirm(cmd, "This broker's release discards all unfinished messages before the position, and cannot count them")
-	case err != nil || preview.Skipped == 0:
+	if err != nil || preview.Skipped == 0 {
 		return err
 	}
 	return confirm(cmd, "This discards "+format.Counted(preview.Skipped, "unfinished message")+" before the position")
