@@ -102,7 +102,7 @@ func (r backupReport) describeAccess() string {
 		fmt.Fprintf(&text, "  %s %q %s\n", rule.Kind, rule.Name, strings.Join(rule.Allow, " "))
 	}
 	if r.AccessControl {
-		text.WriteString("warning: the cluster had access control, and a node without --access-file admits everybody; the backup does not include that file\n")
+		text.WriteString("warning: the cluster had access control, so start every node with --access-file, which the backup does not include; without it, a node admits everybody or, if rules are listed above, nobody\n")
 	}
 	return text.String()
 }

@@ -46,7 +46,7 @@ overwritten. SIGHUP closes the current files.`,
 	flags.StringVar(&f.consumer.Channel, "channel", "nsq_to_file", "`name` of the channel to consume")
 	flags.StringVar(&f.pattern, "topic-pattern", "", "also consume the topics that match this regular `expression`; needs --lookupd-http-address")
 	flags.DurationVar(&f.consumer.TopicRefresh, "topic-refresh", time.Minute, "time between two searches for --topic-pattern")
-	flags.StringVar(&a.OutputDir, "output-dir", "/tmp", "`directory` for the files")
+	flags.StringVar(&a.OutputDir, "output-dir", ".", "`directory` for the files")
 	flags.StringVar(&a.WorkDir, "work-dir", "", "`directory` for the files that are still open (default: --output-dir)")
 	flags.StringVar(&a.NameFormat, "filename-format", "<TOPIC>.<HOST><REV>.<DATETIME>.log", "`format` of the file names; <PID> is replaced too, and <REV> counts rotations")
 	flags.StringVar(&a.TimeFormat, "datetime-format", "%Y-%m-%d_%H", "strftime `format` of <DATETIME>")

@@ -82,7 +82,7 @@ func gaps(results []clusterRules) (lines []string) {
 			lines = append(lines, fmt.Sprintf("%s: node %d has not confirmed the current rules; if it is running, it uses its old ones until it reaches its cluster again", r.HTTP, node))
 		}
 		for _, node := range r.Unprotected {
-			lines = append(lines, fmt.Sprintf("%s: node %d has no access control and admits everybody; start it with --access-file", r.HTTP, node))
+			lines = append(lines, fmt.Sprintf("%s: node %d has no access control, so it cannot enforce the rules; start it with --access-file", r.HTTP, node))
 		}
 	}
 	return lines

@@ -103,6 +103,9 @@ func TestToolsPassEachMessageOnce(t *testing.T) {
 	if data, err := os.ReadFile(filepath.Join(dir, "t.log")); string(data) != "4\n5\n" {
 		t.Errorf("the file has %q, error %v", data, err)
 	}
+	if info, err := os.Stat(filepath.Join(dir, "t.log")); err != nil || info.Mode()&0o007 != 0 {
+		t.Errorf("other users can read the file: %v, error %v", info, err)
+	}
 	b.run("tail -nsqd-tcp-address TCP -topic t -channel c -n 1 -json", "", 0, `"body_base64":"/w=="`)
 }
 

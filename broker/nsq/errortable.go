@@ -91,7 +91,7 @@ var errorTable = []ErrorInfo{
 	{Code: "TOO_SLOW", Status: 503, Retry: true, Meaning: "The request arrived too slowly while others waited for memory."},
 	{Code: "NO_LEADER", Status: 503, Retry: true, Meaning: "The group has no leader whose leadership could be transferred."},
 	{Code: "AUTH_FAILED", Status: 503, Retry: true, Meaning: "The authentication server could not be queried."},
-	{Code: "ACCESS_FILE_BROKEN", Status: 503, Retry: true, Meaning: "The node cannot read its access file."},
+	{Code: "ACCESS_FILE_BROKEN", Status: 503, Retry: true, Meaning: "The node cannot read its access file, or has none although the cluster has rules."},
 	{Code: "QUARANTINED", Status: 503, Meaning: "The node is in quarantine, and cannot take a backup."},
 	{Code: "MESSAGE_UNREADABLE", Status: 503, Meaning: "A backup met a message that the node cannot read."},
 	{Code: "MOVED_MESSAGES_MISSED", Status: 503, Retry: true, Meaning: "A backup lost track of dead letters or redrives."},

@@ -311,7 +311,7 @@ func TestEveryRouteDeclaresItsPermission(t *testing.T) {
 }
 
 func TestARouteWithoutARuleIsRefused(t *testing.T) {
-	mux, w := (&httpAPI{cfg: new(testConfig(nil)), listeners: &listeners{}}).newRouter(), httptest.NewRecorder()
+	mux, w := (&httpAPI{cfg: new(testConfig(nil)), engine: &engine{}, listeners: &listeners{}}).newRouter(), httptest.NewRecorder()
 	mux.handle("/new", rule{}, http.NotFoundHandler())
 	if mux.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost/new", nil)); w.Code != http.StatusForbidden {
 		t.Errorf("got status %d", w.Code)

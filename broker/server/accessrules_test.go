@@ -153,3 +153,19 @@ func FuzzAccessRule(f *testing.F) {
 		}
 	})
 }
+
+func TestANodeWithoutAccessControlDoesNotBypassTheClustersRules(t *testing.T) {
+	dir := t.TempDir()
+	t.Run("with an access file", func(t *testing.T) {
+		g := startGuarded(t, func(cfg *Config, _ *access.Config) { cfg.FS = openDir(t, dir) })
+		g.want("root", "POST /pub?topic=t", "private", "200")
+		g.want("root", "POST /access", ruleOf("app", "publish:t"), "200")
+	})
+	b := startIn(t, dir)
+	for _, path := range []string{"/log?topic=t", "/backup", "/readyz", "/healthz"} {
+		if status, body := b.call(t, "GET", path, ""); status != 503 || path == "/backup" && !strings.Contains(body, "--access-file") {
+			t.Errorf("%s: %d %.200s", path, status, body)
+		}
+	}
+	dialRawClient(t, b.TCPAddr()).want(t, "SUB t c\n", "--access-file")
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"pestle/broker/core"
@@ -15,10 +16,14 @@ import (
 // catchUpRetry is the pause between two attempts to catch up with the metadata group.
 const catchUpRetry = 100 * time.Millisecond
 
+// unguardedText says why a node with engine.unguarded refuses its clients.
+const unguardedText = "the cluster has access rules, which this node cannot enforce without access control; start it with --access-file"
+
 // clusterAccess passes the cluster's access rules to the guard. Only the event loop uses it.
 type clusterAccess struct {
-	guard *access.Guard // nil without access control
-	log   *slog.Logger
+	guard     *access.Guard // nil without access control
+	log       *slog.Logger
+	unguarded *atomic.Bool // engine.unguarded
 
 	caughtUp bool // the node has applied an entry that it proposed after its start
 
@@ -39,8 +44,9 @@ func (a *clusterAccess) observe(c *core.Core) {
 	}
 	a.loaded, a.revision, a.current = true, rules.Revision, current
 	if a.guard == nil {
+		a.unguarded.Store(len(rules.List) > 0)
 		if len(rules.List) > 0 {
-			a.log.Warn("the cluster has access rules, but this node has no access control and admits everybody", "advice", "start it with --access-file")
+			a.log.Error("refusing new clients", "reason", unguardedText)
 		}
 		return
 	}

@@ -55,6 +55,9 @@ type connAccess struct {
 // after EvOpened is posted and before the connection is read.
 func (s *listeners) guardConn(c *conn) {
 	if s.cfg.Access == nil {
+		if s.engine.unguarded.Load() {
+			c.post(step.Event{Kind: step.EvRefused, Text: unguardedText})
+		}
 		return
 	}
 	a := &connAccess{

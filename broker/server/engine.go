@@ -34,6 +34,8 @@ type engine struct {
 	segments    *segmentTimes
 	watchdog    *watchdog
 	peers       *peer.Transport
+
+	unguarded atomic.Bool // the cluster has access rules, and this node has no access control
 }
 
 func newEngine(cfg *Config) *engine {
@@ -66,7 +68,7 @@ func (s *engine) recover(ctx context.Context, advertised step.Advertised, regist
 	if l.core, err = r.Finish(s.cfg.Clock.Now(), &l.fx); err == nil {
 		l.core.Advertise(advertised)
 		l.registration = registration
-		l.access = &clusterAccess{guard: s.cfg.Access, log: s.cfg.Log}
+		l.access = &clusterAccess{guard: s.cfg.Access, log: s.cfg.Log, unguarded: &s.unguarded}
 		l.access.observe(l.core)
 	}
 	return l, err

@@ -75,6 +75,9 @@ func (s *httpAPI) healthz(r *http.Request) (any, error) {
 	if trouble == "" && s.cfg.Access.Broken() {
 		trouble = access.ErrBrokenList.Error()
 	}
+	if trouble == "" && s.engine.unguarded.Load() {
+		trouble = unguardedText
+	}
 	if trouble != "" {
 		return plainError{http.StatusServiceUnavailable, trouble + "\n"}, nil
 	}

@@ -36,6 +36,8 @@ func (s *httpAPI) identify(need rule, r *http.Request) (who *access.Identity, re
 		refusal = &httpError{http.StatusForbidden, "CROSS_SITE", access.CrossSiteText}
 	case s.cfg.Access == nil && !known:
 		refusal = &httpError{http.StatusForbidden, "UNKNOWN_HOST", access.UnknownHostText(r, "--allow-host")}
+	case s.cfg.Access == nil && need != public && r.URL.Path != "/cluster" && s.engine.unguarded.Load(): // other nodes need its status
+		refusal = &httpError{http.StatusServiceUnavailable, "ACCESS_FILE_BROKEN", unguardedText}
 	case s.cfg.Access == nil:
 	case need == public && (known || isProbe(r.URL.Path) || r.URL.Path == "/ping"): // a load balancer's check has no token
 	default:

@@ -48,6 +48,8 @@ func (s *httpAPI) readyz(r *http.Request) (any, error) {
 		trouble = "this node has not caught up with its cluster since it started"
 	case s.cfg.Access.Broken():
 		trouble = access.ErrBrokenList.Error()
+	case s.engine.unguarded.Load():
+		trouble = unguardedText
 	default:
 		return "OK\n", nil
 	}

@@ -241,7 +241,7 @@ func (a *Archive) create(topic string) (*archiveFile, error) {
 		if err := makeDir(filepath.Dir(path)); err != nil {
 			return nil, err
 		}
-		if f.file, err = os.OpenFile(path, flags, 0o666); errors.Is(err, fs.ErrExist) {
+		if f.file, err = os.OpenFile(path, flags, 0o660); errors.Is(err, fs.ErrExist) {
 			continue
 		} else if err != nil {
 			return nil, err

@@ -11,7 +11,7 @@ const expiry = (ms, now) => [moment(ms), " ", ms <= now && badge("expired", "war
 function rules(view, via, { entries, unconfirmed_nodes: unconfirmed, unprotected_nodes: unprotected, failure }) {
   if (failure) return failure.code === "NO_ACCESS_CONTROL" ? empty("This cluster has no access control, and admits everybody.") : notice("bad", failure.message);
   return [
-    unprotected.map((id) => notice("bad", `Node ${id} runs without access control, and admits everybody.`)),
+    unprotected.map((id) => notice("bad", `Node ${id} runs without access control, so it cannot enforce these rules.`)),
     unconfirmed.map((id) => notice("warn", `Node ${id} has not confirmed that it has these rules.`)),
     pagedTable(`rules ${via}`, [
       { label: "Name", cell: (r) => [r.name, " ", badge(r.kind)] },
