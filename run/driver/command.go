@@ -118,7 +118,7 @@ func (l *runner) runProgram(ctx context.Context, c *userCommand, words []string)
 	if err != nil {
 		return err.Error(), err
 	}
-	defer log.Close()
+	defer func() { _ = log.Close() }() // it buffers nothing
 	if _, err := fmt.Fprintf(log.Input, "running %q\n", args); err != nil {
 		return err.Error(), err
 	}

@@ -83,7 +83,7 @@ func (n *spawner) start(c *child, at *bridge, secrets *secret.Hider) (*processgr
 	if err != nil {
 		return nil, fmt.Errorf("start %s: open its log: %w", c.name, err)
 	}
-	defer log.Close()
+	defer func() { _ = log.Close() }() // it buffers nothing
 	c.output, c.logStart = log, log.Size()
 	command := c.Command
 	if c.underTracer != nil {

@@ -85,7 +85,7 @@ func (d brokerCommand) start() (ended <-chan error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer log.Close()
+	defer func() { _ = log.Close() }() // it buffers nothing
 	from := log.Size()
 	program, err := processgroup.Start(context.Background(), processgroup.Command{Args: d.Args, Scope: processgroup.Detached, Stdout: log.Input, Stderr: log.Input})
 	if err != nil {
