@@ -54,6 +54,9 @@ func (s script) events(t testing.TB) []history.Event {
 		if e.What == "" && (e.Ev == history.Fail || e.Ev == history.Unknown) {
 			e.What = history.CauseOther
 		}
+		if e.Channel == "" && (e.What == history.NoteAppTrial || e.What == history.NoteAppStruck) {
+			e.Channel = classByName(t, e.Pos)
+		}
 		list = append(list, e)
 		if (e.Ev == history.Consume || e.What == history.NoteMalformed) && !answered(words, lines[i+1:]) {
 			e.Ev, e.What, e.Attempts, e.Size, e.Sum, e.Held, e.Text = history.Finish, "", 0, 0, "", 0, ""
@@ -365,4 +368,13 @@ func explain(v Verdict) string {
 		fmt.Fprintf(&b, "  %-40s %d\n", c.Name, c.Count)
 	}
 	return b.String()
+}
+
+// classByName returns the class that a trial gets when its line is read, so that a script need not state it.
+func classByName(t testing.TB, trial string) string {
+	read, err := history.ParseLine(history.AppendLine(nil, history.Event{Seq: 1, T: 1, Src: "harness", Ev: history.Note, What: history.NoteAppTrial, Pos: trial}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return read.Channel
 }

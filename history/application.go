@@ -68,7 +68,7 @@ const (
 
 // Values of Event.What in the notes about how a run stands between two trials.
 const (
-	NoteAppOutlook    = "app-outlook"     // Size is 1 if a property is violated; the accepted input Pos, if set, has no effect and is not set aside; the brokers hold Held messages, if Try is 1; Ref is 1 if a search of their data finds no finished input in a queue
+	NoteAppOutlook    = "app-outlook"     // Size is 1 if a property is violated; the brokers hold Held messages, if Try is 1; Ref is 1 if a search of their data finds no finished input in a queue
 	NoteAppOverBudget = "app-over-budget" // Size trials are left out; Channel is their class, if it is set
 	NoteAppUndecided  = "app-undecided"   // the accepted input ID has no effect yet, and its trial has not waited in full
 	NoteAppClosed     = "app-closed"      // the latest trial, or else the warm-up, is over

@@ -115,7 +115,7 @@ func AppNote(note appnote.Note) Event {
 	case appnote.Missed:
 		e = trialNote(NoteAppMissed, n.Trial)
 	case appnote.Outlook:
-		e = Event{What: NoteAppOutlook, Size: oneIf(n.Failed), Pos: n.Missing, Held: n.Backlog, Try: oneIf(n.BacklogKnown), Ref: oneIf(n.Vacant)}
+		e = Event{What: NoteAppOutlook, Size: oneIf(n.Failed), Held: n.Backlog, Try: oneIf(n.BacklogKnown), Ref: oneIf(n.Vacant)}
 	case appnote.OverBudget:
 		e = Event{What: NoteAppOverBudget, Size: n.Trials, Channel: string(n.Class)}
 	case appnote.Checked:
@@ -241,7 +241,7 @@ func (e *Event) AppNote() appnote.Note {
 	case NoteAppMissed:
 		return appnote.Missed{Trial: e.trial()}
 	case NoteAppOutlook:
-		return appnote.Outlook{Failed: e.Size > 0, Missing: e.Pos, Backlog: e.Held, BacklogKnown: e.Try > 0, Vacant: e.Ref > 0}
+		return appnote.Outlook{Failed: e.Size > 0, Backlog: e.Held, BacklogKnown: e.Try > 0, Vacant: e.Ref > 0}
 	case NoteAppOverBudget:
 		return appnote.OverBudget{Trials: e.Size, Class: appnote.Class(e.Channel)}
 	case NoteAppChecked:

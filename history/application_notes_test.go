@@ -66,7 +66,7 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		{appnote.ChildKilled{}, `"what":"app-child-killed"`},
 		{appnote.TrialBegan{Trial: trial}, trialFields + `"what":"app-trial","target":"a-1","text":"a crash"`},
 		{appnote.Struck{Trial: trial}, trialFields + `"what":"app-struck","target":"a-1","text":"a crash"`},
-		{appnote.Outlook{Failed: true, Missing: input}, `"pos":"producer-1-1","size":1,"what":"app-outlook"`},
+		{appnote.Outlook{Failed: true}, `"size":1,"what":"app-outlook"`},
 		{appnote.OverBudget{Trials: 7}, `"size":7,"what":"app-over-budget"`},
 		{appnote.Missed{Trial: trial}, trialFields + `"what":"app-missed","target":"a-1","text":"a crash"`},
 		{appnote.Checked{Instance: "a-1"}, `"what":"app-checked","target":"a-1"`},
@@ -99,6 +99,9 @@ func TestNotesAboutAnApplicationKeepTheirBytes(t *testing.T) {
 		stored, err := ParseLine([]byte(line))
 		if err != nil {
 			t.Fatal(err)
+		}
+		if stored.Pos == trial.Name && e.Channel == "" { // reading has added the class, which has a test of its own
+			stored.Channel = ""
 		}
 		if got := stored.AppNote(); got != c.note {
 			t.Errorf("%s is read as %#v", line, got)

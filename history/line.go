@@ -95,8 +95,14 @@ func appendString(dst []byte, s string) []byte {
 // unknown line without a cause gets one from its text.
 func ParseLine(line []byte) (Event, error) {
 	o, err := read(line)
-	o.event.CompleteCause()
+	o.event.completeOld()
 	return o.event, err
+}
+
+// completeOld fills in the fields that the lines of earlier releases lack.
+func (e *Event) completeOld() {
+	e.CompleteCause()
+	e.completeClass()
 }
 
 // object is the general parser for one line: a flat JSON object of strings and integers.

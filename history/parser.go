@@ -49,7 +49,7 @@ const startSeq, startT = `{"seq":`, `,"t":`
 // unspecified.
 func (p *Parser) Parse(line []byte, e *Event) error {
 	if p.known > 0 && len(line) <= MaxLine && p.parse(line, e) {
-		e.CompleteCause()
+		e.completeOld()
 		return nil
 	}
 	o, err := read(line)
@@ -57,7 +57,7 @@ func (p *Parser) Parse(line []byte, e *Event) error {
 		return err
 	}
 	*e = o.event
-	e.CompleteCause()
+	e.completeOld()
 	if s, ok := o.shape(); ok {
 		if p.known < maxShapes {
 			p.shapes = append(p.shapes, s)

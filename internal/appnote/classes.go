@@ -32,32 +32,6 @@ func Classes() []Class {
 	return []Class{Deployment, Crash, Outage, FailedCall, SilentPeer, BadInput}
 }
 
-// ClassOf returns the class of the trial with a name, or "" if the name is unknown. The name alone
-// decides, so the trials of stored runs have classes too.
-func ClassOf(trial string) Class {
-	action, _, _ := strings.Cut(trial, "/")
-	switch action {
-	case "deploy", "stop":
-		return Deployment
-	case "restart":
-		if strings.HasSuffix(trial, "/0") { // the first restart of a service is graceful
-			return Deployment
-		}
-		return Crash
-	case "kill", "kill-after", "kill-process", "kill-error", QuietKill, "hold", "hold-kill":
-		return Crash
-	case "outage":
-		return Outage
-	case "reset", "lost-reply", "late-reply", "http-503", "http-429", "disk-full", "idle-reset":
-		return FailedCall
-	case "silence", "idle-silence":
-		return SilentPeer
-	case "input":
-		return BadInput
-	}
-	return ""
-}
-
 // Promise is something that a service can promise for a class of faults.
 type Promise string
 

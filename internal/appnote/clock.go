@@ -4,7 +4,7 @@ package appnote
 type Clock struct {
 	isNote
 	Skipped     int64
-	Jumps       int    // 0 in a run of release 0.6.0
+	Jumps       int    // the number of all jumps, or 0 if that is unknown
 	CoarseJumps int    // the jumps that made a short timer late
 	LateJumps   int    // those of them that made a timer of the service under test late
 	Stopped     string // a clause that says why no further time is skipped, or ""

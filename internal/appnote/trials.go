@@ -4,25 +4,17 @@ package appnote
 type Trial struct {
 	Name     string // stable across runs; at a step, it starts with a history.AtStep… value and a slash
 	What     string // a noun phrase, such as "a crash before the write to Redis"
-	Class    Class  // "" in the histories of releases up to 0.6.0; see ClassOrDefault
+	Class    Class
 	Step     int    // the number of the step that the trial is aimed at, or 0
 	Instance string // the instance whose thread was held, or ""
 	Input    string // the input that this thread was handling, or ""
-}
-
-// ClassOrDefault returns the stored class, or else the one that the trial's name had in release 0.6.0.
-func (t Trial) ClassOrDefault() Class {
-	if t.Class != "" {
-		return t.Class
-	}
-	return ClassOf(t.Name)
 }
 
 // TrialBegan says that a trial begins.
 type TrialBegan struct {
 	isNote
 	Trial
-	Following int // the number of trials that are expected after it; 0 in the histories of releases up to 0.7.0
+	Following int // the number of trials that are expected after it, or 0 if that is unknown
 }
 
 // Struck says that a trial's fault has taken effect. A second note for the same trial corrects
@@ -49,11 +41,10 @@ type Undecided struct {
 	Input string
 }
 
-// Outlook says how the run stands while no fault is active. Only release 0.6.0 sets Missing.
+// Outlook says how the run stands while no fault is active.
 type Outlook struct {
 	isNote
-	Failed  bool   // a property is violated; release 0.7.0 never sets this
-	Missing string // an accepted input that has had no effect and has not been set aside, or ""
+	Failed bool // a property is violated
 
 	Backlog      int // the messages that the brokers hold for the service
 	BacklogKnown bool
@@ -64,7 +55,7 @@ type Outlook struct {
 type OverBudget struct {
 	isNote
 	Trials int
-	Class  Class // "" in a run of release 0.6.0, which has one note for all classes
+	Class  Class // "" if the note counts the trials of all classes
 }
 
 // Checked says that a check of the recovery from a fault begins.

@@ -13,7 +13,7 @@ import (
 
 // promises is what the history says that an application promises.
 type promises struct {
-	stated map[appnote.Class][]string // Empty in the histories of earlier releases.
+	stated map[appnote.Class][]string // Empty if the history states none, as that of a built-in service.
 	once   bool                       // The application's guarantee forbids repeats.
 }
 
@@ -71,7 +71,7 @@ func (p *promises) blame(promise appnote.Promise, suspects []trial) blame {
 // weigh records an anomaly as a violation, or excuses it if the application has not promised otherwise.
 func (r *run) weigh(a *application, j *Result, b blame, v finding.Violation) {
 	classIsKnown := !a.trials.listed() || len(b.others) == 0
-	if classIsKnown && len(a.promises.stated) > 0 { // The findings of stored runs keep their fingerprints.
+	if classIsKnown && len(a.promises.stated) > 0 { // Without promises by class, a finding has no class.
 		v.FaultClass = string(b.class)
 	}
 	if b.name != "" && len(b.others) > 0 {

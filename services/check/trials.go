@@ -64,14 +64,14 @@ func (l *trialLog) note(at int64, note appnote.Note) {
 		l.began = at
 		l.faultAt = 0
 		l.checking = false
-		l.malformed = l.malformed || n.ClassOrDefault() == appnote.BadInput
+		l.malformed = l.malformed || n.Class == appnote.BadInput
 	case appnote.Struck:
 		if t.struck > 0 && t.name == n.Name {
 			t.what = n.What
 			return
 		}
 		t.until = at
-		l.list = append(l.list, trial{name: n.Name, what: n.What, class: n.ClassOrDefault(), began: l.began, struck: at, input: n.Input, step: n.Step})
+		l.list = append(l.list, trial{name: n.Name, what: n.What, class: n.Class, began: l.began, struck: at, input: n.Input, step: n.Step})
 	case appnote.Checked:
 		t.over = cmp.Or(t.over, l.faultAt, at)
 		l.checking = true

@@ -101,7 +101,7 @@ func (r *Jumps) observeClock(n appnote.Clock, at int64) {
 	r.current = r.current.plus(passed)
 	latest := &r.episodes[len(r.episodes)-1]
 	latest.stretch = latest.plus(passed)
-	if r.beginning.Name != "" && r.beginning.ClassOrDefault() != appnote.BadInput {
+	if r.beginning.Name != "" && r.beginning.Class != appnote.BadInput {
 		r.episodes = append(r.episodes, episode{began: at})
 	}
 	r.clockAt = at

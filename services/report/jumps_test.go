@@ -87,6 +87,9 @@ func TestOneWaitDoesNotVouchForAnother(t *testing.T) {
 	}{{1, "kill/db", 0}, {1 + ampleWait, "outage/db", 2}, {11 + ampleWait, "input/empty", 502}} {
 		var began appnote.TrialBegan
 		began.Name = trial.name
+		if trial.name == "input/empty" {
+			began.Class = appnote.BadInput
+		}
 		for _, note := range []appnote.Note{began, appnote.Clock{LateJumps: trial.late}} {
 			e := history.AppNote(note)
 			e.T = trial.at

@@ -106,7 +106,7 @@ func LineOf(e *history.Event) (Line, bool) {
 func lineOfTrial(trial appnote.Trial) Line {
 	action, _, _ := strings.Cut(trial.Name, "/")
 	hasOwnEvent := []string{history.AtStepKill, history.AtStepKillAfter, history.AtStepHoldKill, appnote.QuietKill, appnote.BacklogKill, "restart"}
-	if slices.Contains(hasOwnEvent, action) || trial.ClassOrDefault() == appnote.Deployment {
+	if slices.Contains(hasOwnEvent, action) || trial.Class == appnote.Deployment {
 		return Line{}
 	}
 	return Line{Kind: Fault, Lane: trial.Instance, Text: "fault: " + trial.What, Trial: trial.Name}

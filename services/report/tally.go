@@ -201,7 +201,7 @@ func (t *Tally) addTrial(trial appnote.Trial, tookEffect bool) {
 		t.Trials[last].What = trial.What // the note corrects an earlier one
 		return
 	}
-	t.Trials = append(t.Trials, Trial{Name: trial.Name, What: trial.What, Class: string(trial.ClassOrDefault()), Step: trial.Step, Input: trial.Input, TookEffect: tookEffect, Unfinished: t.closes})
+	t.Trials = append(t.Trials, Trial{Name: trial.Name, What: trial.What, Class: string(trial.Class), Step: trial.Step, Input: trial.Input, TookEffect: tookEffect, Unfinished: t.closes})
 }
 
 // closeTrial records that the latest trial, or else the warm-up, is over.
