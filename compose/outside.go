@@ -14,7 +14,7 @@ import (
 	"pestle/internal/runclock"
 	"pestle/internal/setup"
 	"pestle/services"
-	"pestle/services/outside"
+	"pestle/services/app"
 )
 
 // This file lets the harness stand in for the hosts outside the copy of a project.
@@ -35,9 +35,9 @@ func (h *projectHost) startStandIn(ctx context.Context) (err error) {
 		return nil
 	}
 	defer runclock.Hold()()
-	responses, calls := h.layout.Plan.Service().OutsideCalls()
-	h.outside, err = outside.New(outside.Options{
-		Responses: responses, Effects: calls, ServiceAt: h.serviceAt, TrustDir: stack.TrustDir,
+	var isNeeded bool
+	h.outside, isNeeded, err = app.NewStandIn(h.layout.Plan.Service(), app.Surroundings{
+		ServiceAt: h.serviceAt, TrustDir: stack.TrustDir,
 		MachineNames: h.task.Outside.MachineNames, Published: slices.Sorted(maps.Keys(h.task.Outside.Published)), DialPublished: h.dialPublished,
 	})
 	if err == nil {
@@ -49,7 +49,7 @@ func (h *projectHost) startStandIn(ctx context.Context) (err error) {
 	err = h.connectStandIn(ctx)
 	switch {
 	case err == nil:
-	case len(calls) > 0 || len(responses) > 0:
+	case isNeeded:
 		return setup.Error(setup.Target, fmt.Errorf("answer the calls to outside hosts: %w", err), "The engine's kernel needs nftables with NAT.")
 	default:
 		h.options.Progress("note: calls to outside hosts will fail, because Pestle cannot answer them here: " + err.Error())

@@ -14,7 +14,7 @@ import (
 
 	"pestle/compose/internal/stack"
 	"pestle/internal/runclock"
-	"pestle/services/outside"
+	"pestle/services/app"
 )
 
 // This file makes the services trust the stand-in, besides all that they trust anyway.
@@ -30,8 +30,8 @@ var systemBundles = []string{"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls
 func (h *projectHost) writeTrust() error {
 	authority := h.outside.Authority()
 	errs := []error{
-		replaceFile(path.Join(stack.TrustDir, outside.PEMFile), authority.PEM()),
-		replaceFile(path.Join(stack.TrustDir, outside.JavaFile), authority.JavaStore()),
+		replaceFile(path.Join(stack.TrustDir, app.TrustPEM), authority.PEM()),
+		replaceFile(path.Join(stack.TrustDir, app.TrustJava), authority.JavaStore()),
 	}
 	for service, own := range h.task.Outside.OwnTrust {
 		errs = append(errs, replaceFile(stack.CommonBundle(service), authority.PEM()))

@@ -22,7 +22,7 @@ import (
 	"pestle/internal/runclock"
 	"pestle/run/driver"
 	"pestle/scenarios"
-	"pestle/services/outside"
+	"pestle/services/app"
 	"pestle/systems"
 )
 
@@ -32,7 +32,7 @@ type projectHost struct {
 	*meters
 	task     assignment
 	services []*service
-	outside  *outside.StandIn // answers the calls to outside hosts, or is nil
+	outside  *app.StandIn // answers the calls to outside hosts, or is nil
 
 	beforeInputs func() error // runs once, before the first producer starts, and makes the files of the first start durable
 	refused      atomic.Pointer[clockRefusal]

@@ -196,7 +196,7 @@ func TestStaticReadingDependsOnNoRunning(t *testing.T) {
 	_, imports := load(t)
 	running := []string{
 		"broker", "client", "compose", "run", "sim", "campaign/fleet", "faults/agent", "internal/tracer",
-		"services/app", "services/learn", "services/outside", "services/trials", "systems/adapter", "systems/catalog", "systems/internal",
+		"services/app", "services/learn", "services/trials", "systems/adapter", "systems/catalog", "systems/internal",
 	}
 	for _, reader := range []string{"reports", "campaign/gate", "campaign/stored", "campaign/archive"} {
 		reached := []string{reader}

@@ -425,7 +425,7 @@ func TestAPublishedPortWhoseCallsAreEffectsIsNotRelayed(t *testing.T) {
 		"POST api.example/charge":     {1025, 8000},
 		"MAIL *":                      {8000},
 	} {
-		s := &StandIn{options: Options{Effects: []services.CallPattern{pattern}, MachineNames: []string{machine}, Published: []uint16{1025, 8000}}}
+		s := &StandIn{options: Options{Effects: []services.CallPattern{pattern}, Surroundings: Surroundings{MachineNames: []string{machine}, Published: []uint16{1025, 8000}}}}
 		relayed := slices.DeleteFunc([]uint16{1025, 8000}, func(port uint16) bool { return !s.isPublished(route{host: machine, port: port}) })
 		if !slices.Equal(relayed, want) {
 			t.Errorf("%s: the ports %v are relayed, want %v", pattern, relayed, want)
@@ -435,7 +435,7 @@ func TestAPublishedPortWhoseCallsAreEffectsIsNotRelayed(t *testing.T) {
 
 func TestOnlyAPublishedPortOfTheMachineLeadsToAService(t *testing.T) {
 	const machine, fromService = "host.docker.internal", "from the service"
-	w := newWorld(t, Options{MachineNames: []string{machine}, Published: []uint16{8000}, DialPublished: func(uint16) (net.Conn, error) {
+	w := newWorld(t, Options{Surroundings: Surroundings{MachineNames: []string{machine}, Published: []uint16{8000}, DialPublished: func(uint16) (net.Conn, error) {
 		near, far := net.Pipe()
 		go func() {
 			defer far.Close()
@@ -443,7 +443,7 @@ func TestOnlyAPublishedPortOfTheMachineLeadsToAService(t *testing.T) {
 			fmt.Fprint(far, "HTTP/1.0 200 OK\r\n\r\n"+fromService)
 		}()
 		return near, nil
-	}})
+	}}})
 	for address, want := range map[string]bool{machine + ":8000": true, machine + ":8080": false, "api.example:8000": false} {
 		if got := w.request("GET http://"+address+"/", ""); strings.Contains(got, fromService) != want {
 			t.Errorf("%s answers %q", address, got)

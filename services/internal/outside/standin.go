@@ -29,7 +29,12 @@ import (
 // Options configures a StandIn.
 type Options struct {
 	Responses []services.OutsideResponse
-	Effects   []services.CallPattern  // each selects the calls of one listing; see StandIn.Effects
+	Effects   []services.CallPattern // each selects the calls of one listing; see StandIn.Effects
+	Surroundings
+}
+
+// Surroundings describes the project.
+type Surroundings struct {
 	ServiceAt func(netip.Addr) string // names the service that has an address, or returns ""
 	TrustDir  string                  // where the services find PEMFile and JavaFile; only messages use it
 
