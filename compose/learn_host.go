@@ -196,7 +196,7 @@ func (c *classroom) restartExited(ctx context.Context) {
 			switch {
 			case e.Err != nil:
 				h.fail(e.Err)
-			case s == nil || s.pod.Role != faults.Application:
+			case s == nil || !s.pod.IsInstance():
 			case e.Life > earlyRestarts:
 				h.fail(h.startError(s, "keeps exiting"))
 			default:

@@ -72,7 +72,7 @@ func isClosed(c <-chan struct{}) bool {
 func (h *projectHost) bringUp(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { h.fail(ctx.Err()) })()
 	for _, s := range h.services {
-		if !s.Late || s.pod.Role != faults.Application {
+		if !s.Late || !s.pod.IsInstance() {
 			h.begin(s)
 		}
 	}
@@ -87,7 +87,7 @@ func (h *projectHost) bringUp(ctx context.Context) error {
 				err = h.await(s, stack.Healthy)
 			case !s.Late:
 				err = h.await(s, stack.Started)
-			case s.pod.Role == faults.Application:
+			case s.pod.IsInstance():
 				err = h.awaitNeeds(s, false)
 			}
 			if err != nil {

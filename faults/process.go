@@ -11,8 +11,11 @@ type Process struct {
 	Store   bool   // Whether the process handles no inputs and stops last: a store of the application, or another service.
 }
 
+// IsInstance reports whether the process belongs to the service under test. Its stores do too.
+func (p Process) IsInstance() bool { return p.Role == Application }
+
 // HandlesInputs reports whether the process is an instance of the service under test, and no store.
-func (p Process) HandlesInputs() bool { return p.Role == Application && !p.Store }
+func (p Process) HandlesInputs() bool { return p.IsInstance() && !p.Store }
 
 // ServiceProcess returns the name, in a run, of a service that is neither a broker nor part of the
 // application.

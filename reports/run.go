@@ -46,7 +46,7 @@ type Run struct {
 
 	BuiltinApplication bool // the application is Pestle's own, so its violations are the target's
 
-	Application *Application // see Tally.Application
+	Application *Application // what was tested of the user's service, or nil
 	ExactRepeat *ExactRepeat // nil unless the failure was repeated with exact jumps of the clock
 
 	Environment Environment

@@ -23,20 +23,18 @@ type setupError struct{ headline, cause, advice string }
 // setupError describes the run's error. It reports false if there is none, or if Pestle itself failed.
 func (r Run) setupError() (setupError, bool) {
 	text := r.HarnessError
-	advice, byService := report.ExplainError(text)
+	service, byService := report.ExplainError(text)
 	switch p, marked := setup.Parse(text); {
 	case r.serviceState().Struck > 0 && (marked || byService): // the run had got beyond its setup
 		return setupError{}, false
 	case r.Client.broken():
 		return setupError{brokenClientHeadline, text, ""}, true
-	case marked && p.Part == setup.Application:
-		return setupError{report.SetupHeadline, p.Cause, p.Advice}, true
-	case marked:
+	case marked && !byService:
 		return setupError{setupHeadline, p.Cause, p.Advice}, true
-	case strings.Contains(text, target.SetupFailure):
+	case !marked && strings.Contains(text, target.SetupFailure):
 		return setupError{setupHeadline, text, systemFileAdvice}, true
 	case byService:
-		return setupError{report.SetupHeadline, text, advice}, true
+		return setupError{service.Headline, service.Cause, service.Advice}, true
 	case aboutCommand.MatchString(text):
 		return setupError{commandHeadline, text, ""}, true
 	}

@@ -34,7 +34,7 @@ func (m *Machine) commandEnded(a *action) {
 // the exit is a failure of the process.
 func (m *Machine) exitIsExplained(p *process, how End, words string) bool {
 	for _, a := range m.actions {
-		if p.isInstance && a.on == p && a.fault.Down {
+		if p.IsInstance() && a.on == p && a.fault.Down {
 			a.exitedAt = m.now
 			return true
 		}

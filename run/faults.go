@@ -257,7 +257,7 @@ func (m *Machine) healDue(a *action) bool {
 // startSuccessor restarts the process that a fault ended or, for a Replace fault, starts a
 // new broker in its place.
 func (m *Machine) startSuccessor(a *action) {
-	if a.on.Spare && a.on.isInstance {
+	if a.on.Spare && a.on.IsInstance() {
 		return
 	}
 	if a.fault.ForGood && m.hasFellowConsumer(a.on) {

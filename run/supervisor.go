@@ -13,7 +13,6 @@ import (
 // process is the machine's view of one broker, producer or consumer.
 type process struct {
 	scenarios.Process
-	isInstance   bool  // the process belongs to the service under test
 	incarnations int   // number of times that the process was started
 	running      bool  // the process has not exited since its latest start
 	ready        bool  // the process has become ready since its latest start
@@ -48,14 +47,14 @@ type process struct {
 }
 
 // isUsers reports whether the process is a program of the user's, whose exit is no failure of the run.
-func (p *process) isUsers() bool { return p.isInstance || p.Role == faults.Service }
+func (p *process) isUsers() bool { return p.IsInstance() || p.Role == faults.Service }
 
 func newProcesses(plan scenarios.Plan) []*process {
 	var list []*process
 	for _, p := range scenarios.Cast(plan) {
 		initial := p.Role == faults.Broker && !p.Spare
 		list = append(list, &process{
-			Process: p, isInstance: p.Role == faults.Application, restartAt: never,
+			Process: p, restartAt: never,
 			member: initial, voter: initial, program: firstRelease(plan.Target), diskDamaged: plan.Target.Disk == target.DiskLying,
 		})
 	}
@@ -198,10 +197,10 @@ func (m *Machine) exited(p *process, how End, words string) {
 	if asAsked && how == Killed {
 		m.noteKill(p)
 	}
-	if p.Spare && p.isInstance { // it may be unable to run beside the others
+	if p.Spare && p.IsInstance() { // it may be unable to run beside the others
 		p.retired = true
 	} else if p.isUsers() {
-		if unasked && p.isInstance {
+		if unasked && p.IsInstance() {
 			m.service.Exited(p.Name, words)
 		}
 		p.failures = 0
@@ -275,7 +274,7 @@ func (m *Machine) supervise(p *process) {
 	}
 	switch {
 	case !p.running:
-		deferred := p.isInstance && m.service.State().DefersRestarts
+		deferred := p.IsInstance() && m.service.State().DefersRestarts
 		if p.restartAt != never && !deferred && m.reached(p.restartAt) {
 			m.start(p)
 		}
@@ -302,8 +301,8 @@ func (m *Machine) supervise(p *process) {
 			return
 		}
 		m.giveUp(a, faults.ReasonNoEffect)
-	case !p.ready && p.isInstance && (p.incarnations > 1 || p.Spare): // the check of its recovery reports this
-	case !p.ready && p.isInstance && m.serviceState.hostLimits: // the host limits a first start, by the number of services
+	case !p.ready && p.IsInstance() && (p.incarnations > 1 || p.Spare): // the check of its recovery reports this
+	case !p.ready && p.IsInstance() && m.serviceState.hostLimits: // the host limits a first start, by the number of services
 	case p.Role == faults.Broker && p.awaitsHealedStart():
 		m.restartOnHealedDisk(p)
 	case !p.ready && !p.retired && m.startHasFailed(p):

@@ -3,6 +3,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"pestle/faults"
 	"pestle/internal/form"
 	"pestle/internal/gap"
+	"pestle/services"
 )
 
 // Notes returns warnings to show before the scenario runs: that it uses the default faults,
@@ -71,10 +73,7 @@ func (s Scenario) defaultFaultsNote() []string {
 		if !s.possible(f) {
 			continue
 		}
-		one := "a " + f.target
-		if f.target == string(faults.Application) {
-			one = "an instance of the application"
-		}
+		one := cmp.Or(services.DescribeTarget(f.target), "a "+f.target)
 		line := fmt.Sprintf("  %s %s, up to %s", f.kind, one, counted(f.times.Hi, "time"))
 		if f.length.Hi > 0 {
 			line += ", for " + form.FormatSpan(f.length, form.FormatDuration)

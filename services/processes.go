@@ -352,3 +352,11 @@ func (a *Application) unknownPlaceholder(text string, listens bool) string {
 	}
 	return ""
 }
+
+// DescribeTarget returns a noun phrase for the word with which a fault aims at any instance, or "" for another word.
+func DescribeTarget(word string) string {
+	if word == anyInstance {
+		return "an instance of the application"
+	}
+	return ""
+}

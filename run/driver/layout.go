@@ -98,7 +98,7 @@ func (l Layout) Command(p scenarios.Process, at Site) (systems.Command, error) {
 		}
 		return system.Command(site.Nodes[p.Number-1], site)
 	}
-	if isInstance(p.Name) && l.Plan.Demands().IsUsers {
+	if p.IsInstance() && l.Plan.Demands().IsUsers {
 		return app.InstanceCommand(l.Plan.Service(), serviceSite(l.Plan.Target, site), at.Placer, p), nil
 	}
 	args := []string{

@@ -112,7 +112,7 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 		if c := h.add(p.Name, command); p.Role == faults.Broker {
 			c.openFiles = l.Plan.OpenFiles
 		} else {
-			c.instance = p.Role == faults.Application
+			c.instance = p.IsInstance()
 			c.workload = !c.instance
 		}
 	}

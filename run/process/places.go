@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"pestle/faults"
 	"pestle/internal/account"
 	"pestle/run/driver"
 	"pestle/scenarios"
@@ -39,7 +38,7 @@ func (h *Host) Place(process string) driver.Place { return h.places[process].Pla
 func (h *Host) makePlaces() error {
 	h.places = map[string]place{}
 	for _, p := range h.layout.Processes {
-		if p.Role != faults.Application {
+		if !p.IsInstance() {
 			continue
 		}
 		port, reservation, err := reservePort()

@@ -3,12 +3,14 @@ package report
 import (
 	"regexp"
 	"strings"
+
+	"pestle/internal/setup"
 )
 
 // This file recognises the errors that a service causes.
 
-// SetupHeadline is the headline of a run whose application could not be run.
-const SetupHeadline = "The application could not be run, so nothing was tested"
+// setupHeadline is the headline of a run whose application could not be run.
+const setupHeadline = "The application could not be run, so nothing was tested"
 
 // NoEffectAdvice is the hint for a run in which the application never had an effect.
 const NoEffectAdvice = "Check that the application reads the queue that gets the inputs, at the addresses that Pestle gives it, and that it accepts application.input. If it only starts slowly, raise phases.warm_up.within. A job that is delayed by more than 10 minutes cannot be tested, so shorten that delay."
@@ -19,10 +21,16 @@ const noEffectError = "the application had no effect"
 // applicationError matches the errors that the application's commands cause.
 var applicationError = regexp.MustCompile(`^(` + noEffectError + `|the application exited|application\.|find the (program of )?application|(start |set up )?application-|prepare the process )|application\.send\.command `)
 
-// ExplainError reports whether the commands of a service have caused a run's error. It also returns a hint, or "".
-func ExplainError(text string) (advice string, caused bool) {
-	if strings.HasPrefix(text, noEffectError) {
-		return NoEffectAdvice, true
+// SetupError is an error that the owner of the service has to correct.
+type SetupError struct{ Headline, Cause, Advice string }
+
+// ExplainError describes the error of a run. It reports false unless the service or its commands have caused it.
+func ExplainError(text string) (SetupError, bool) {
+	switch p, marked := setup.Parse(text); {
+	case marked:
+		return SetupError{setupHeadline, p.Cause, p.Advice}, p.Part == setup.Application
+	case strings.HasPrefix(text, noEffectError):
+		return SetupError{setupHeadline, text, NoEffectAdvice}, true
 	}
-	return "", applicationError.MatchString(text)
+	return SetupError{setupHeadline, text, ""}, applicationError.MatchString(text)
 }

@@ -162,7 +162,7 @@ func (s *Service) joins() (names []string) {
 
 // addReplicas names the containers of a service that the plan does not count itself.
 func (c *Copy) addReplicas(s *Service) {
-	if c.first(s.Name).Role == faults.Application {
+	if c.first(s.Name).IsInstance() {
 		return
 	}
 	for n := len(c.processes[s.Name]) + 1; n <= s.Replicas(); n++ {
