@@ -195,7 +195,7 @@ func TestStaticTheBrokerTheServicesAndTheSharedPackagesImportNoHarness(t *testin
 func TestStaticReadingDependsOnNoRunning(t *testing.T) {
 	_, imports := load(t)
 	running := []string{
-		"broker", "client", "compose", "run", "sim", "campaign/fleet", "faults/agent", "internal/tracer",
+		"broker", "client", "compose", "run", "sim", "campaign/fleet", "faults/agent", "faults/tracer",
 		"services/app", "services/learn", "services/trials", "systems/adapter", "systems/catalog", "systems/internal",
 	}
 	for _, reader := range []string{"reports", "campaign/gate", "campaign/stored", "campaign/archive"} {

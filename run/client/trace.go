@@ -3,7 +3,7 @@ package client
 import (
 	"context"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 // Trace runs a command as an instance of a service, and reports its reads and writes to the

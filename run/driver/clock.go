@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"pestle/checker"
+	"pestle/faults/tracer"
 	"pestle/history/stream"
 	"pestle/internal/runclock"
-	"pestle/internal/tracer"
 )
 
 // This file adapts the driver to a clock that skips idle time.

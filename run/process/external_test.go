@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"pestle/faults/tracer"
 	"pestle/internal/rundir"
 	"pestle/internal/testport"
-	"pestle/internal/tracer"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/systems/target"

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"pestle/faults/tracer"
 	"pestle/internal/processgroup"
 	"pestle/internal/runclock"
 	"pestle/internal/rundir"
-	"pestle/internal/tracer"
 	"pestle/run/driver"
 	"pestle/scenarios"
 	"pestle/systems"

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"pestle/faults"
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
 	"pestle/internal/processgroup"
 	"pestle/internal/runclock"
-	"pestle/internal/tracer"
 	"pestle/services"
 	"pestle/services/internal/steps"
 	"pestle/services/trials"

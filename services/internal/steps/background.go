@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 // shapes is a set of messages for each place.

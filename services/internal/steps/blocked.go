@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 // This file records what the other threads of an instance do while one is held.

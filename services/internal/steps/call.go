@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 // life is one start of an instance. Lives are compared by address.

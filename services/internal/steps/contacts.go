@@ -3,8 +3,8 @@ package steps
 import (
 	"slices"
 
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
-	"pestle/internal/tracer"
 )
 
 // Contacts sums up with whom each service has exchanged data since BeginSample, in the order of

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"regexp"
 
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
-	"pestle/internal/tracer"
 )
 
 // describe fills in the Step of each pattern. A key counts only the steps of its own kind, so

@@ -1,8 +1,8 @@
 package steps
 
 import (
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
-	"pestle/internal/tracer"
 )
 
 // dispatch handles one event of an instance.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
-	"pestle/internal/tracer"
 )
 
 // This file finds the steps of an error path: the writes that an instance makes only after a failed call.

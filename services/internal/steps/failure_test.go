@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
-	"pestle/internal/tracer"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
-	"pestle/internal/tracer"
 )
 
 // This file makes the calls of instances fail.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
-	"pestle/internal/tracer"
 )
 
 // runCaller makes a request for each input, stores the input, and prints how each of the two went.

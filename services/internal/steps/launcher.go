@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 // maxOrders limits the orders that are queued for a launcher. Each thread waits for one at most.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 // maxWrites limits the writes of one instance to one place that are learned from a sample.

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
-	"pestle/internal/tracer"
 )
 
 // This file counts the attempts at a malformed input, as the reads that carry it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 // A service's bytes change when it restarts or prepares a statement. The matcher therefore asks

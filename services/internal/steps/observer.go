@@ -5,7 +5,7 @@ import (
 	"encoding/base64"
 	"slices"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 // keptData is the number of bytes of a call that are kept once its ids have been found.

@@ -3,7 +3,7 @@ package steps
 import (
 	"slices"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 // The grades of likeness between a write and a step. Shared words add up to 100 to similar.

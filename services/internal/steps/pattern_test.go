@@ -3,7 +3,7 @@ package steps
 import (
 	"testing"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 func TestAStepContinuesAnotherOnlyIfOneThreadAlwaysMakesBoth(t *testing.T) {

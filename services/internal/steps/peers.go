@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/procfs"
 
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
-	"pestle/internal/tracer"
 )
 
 // Brokers are missing from these tables, because the run names its own.

@@ -5,8 +5,8 @@ import (
 	"syscall"
 	"time"
 
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
-	"pestle/internal/tracer"
 )
 
 // This file makes one call fail for each attempt at one input.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
-	"pestle/internal/tracer"
 )
 
 // failedCalls returns the number of calls that the instances have been ordered to fail since the last call.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/faults/tracer"
 	"pestle/internal/failed"
-	"pestle/internal/tracer"
 )
 
 // This file records how inputs reach a service, so that neither a queue with a name such as

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 // TestMain lets the test binary stand in for pestle and for the services.

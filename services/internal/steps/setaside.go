@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
 	"pestle/internal/failed"
-	"pestle/internal/tracer"
 	"pestle/services/internal/setaside"
 )
 

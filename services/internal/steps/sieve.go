@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 // write is a call that may be a step.

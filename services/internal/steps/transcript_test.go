@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"pestle/faults/tracer"
 	"pestle/internal/appnote"
-	"pestle/internal/tracer"
 )
 
 var orderID = regexp.MustCompile(`order-\d+`)

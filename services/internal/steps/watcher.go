@@ -10,7 +10,7 @@ import (
 	"slices"
 	"sync"
 
-	"pestle/internal/tracer"
+	"pestle/faults/tracer"
 )
 
 // maxSampleCalls bounds the memory of a sample that is never ended.

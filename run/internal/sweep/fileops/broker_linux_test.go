@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/faults/tracer"
 	"pestle/internal/durability"
 	"pestle/internal/rundir"
-	"pestle/internal/tracer"
 	"pestle/systems"
 )
 

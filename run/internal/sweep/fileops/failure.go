@@ -3,8 +3,8 @@ package fileops
 import (
 	"syscall"
 
+	"pestle/faults/tracer"
 	"pestle/internal/filepoint"
-	"pestle/internal/tracer"
 )
 
 // Failure is a fault that begins at one call. It is not safe for concurrent use.

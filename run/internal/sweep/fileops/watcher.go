@@ -20,9 +20,9 @@ import (
 	"sync"
 	"syscall"
 
+	"pestle/faults/tracer"
 	"pestle/internal/filepoint"
 	"pestle/internal/rundir"
-	"pestle/internal/tracer"
 	"pestle/systems"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/faults/tracer/internal/seccomp"
 	"pestle/internal/filepoint"
-	"pestle/internal/tracer/internal/seccomp"
 )
 
 // This file reports the operations of a broker on the files of its data directory.

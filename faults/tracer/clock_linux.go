@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/internal/tracer/internal/timekeeper"
+	"pestle/faults/tracer/internal/timekeeper"
 )
 
 // clock is the time of a tracer's programs. See timekeeper.Keeper for its methods.

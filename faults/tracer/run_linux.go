@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/faults/tracer/internal/seccomp"
+	"pestle/faults/tracer/internal/wake"
 	"pestle/internal/runclock"
-	"pestle/internal/tracer/internal/seccomp"
-	"pestle/internal/tracer/internal/wake"
 )
 
 // gateVariable marks the copy of the launcher that becomes the program, and holds the descriptor

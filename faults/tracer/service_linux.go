@@ -10,9 +10,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/faults/tracer/internal/tracee"
+	"pestle/faults/tracer/internal/wake"
 	"pestle/internal/filepoint"
-	"pestle/internal/tracer/internal/tracee"
-	"pestle/internal/tracer/internal/wake"
 )
 
 // maxBacklog limits the bytes of events that wait for the harness. A thread whose change exceeds

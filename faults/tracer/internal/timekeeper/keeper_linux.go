@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/faults/tracer/internal/wake"
 	"pestle/internal/runclock"
-	"pestle/internal/tracer/internal/wake"
 )
 
 // All times are in ns.

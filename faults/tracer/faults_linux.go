@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/internal/tracer/internal/tracee"
-	"pestle/internal/tracer/internal/wake"
+	"pestle/faults/tracer/internal/tracee"
+	"pestle/faults/tracer/internal/wake"
 )
 
 // This file makes a service's calls fail.

@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/internal/tracer/internal/tracee"
+	"pestle/faults/tracer/internal/tracee"
 )
 
 // shortener makes the write at which a thread is stopped write only its first bytes. The result puts

@@ -3,7 +3,7 @@ package timekeeper
 import (
 	"golang.org/x/sys/unix"
 
-	"pestle/internal/tracer/internal/seccomp"
+	"pestle/faults/tracer/internal/seccomp"
 )
 
 // Newer architectures have only the successors of these calls.

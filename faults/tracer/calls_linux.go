@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/internal/tracer/internal/seccomp"
+	"pestle/faults/tracer/internal/seccomp"
 )
 
 type arguments = [6]uint64

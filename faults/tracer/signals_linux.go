@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/internal/tracer/internal/tracee"
-	"pestle/internal/tracer/internal/wake"
+	"pestle/faults/tracer/internal/tracee"
+	"pestle/faults/tracer/internal/wake"
 )
 
 // action is the kernel's struct sigaction. Its zero value is the default action.

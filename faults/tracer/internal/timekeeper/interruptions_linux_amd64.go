@@ -3,7 +3,7 @@ package timekeeper
 import (
 	"golang.org/x/sys/unix"
 
-	"pestle/internal/tracer/internal/tracee"
+	"pestle/faults/tracer/internal/tracee"
 )
 
 // hidesFirstArgument says whether the result of a call overwrites its first argument.

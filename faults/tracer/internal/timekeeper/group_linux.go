@@ -11,7 +11,7 @@ import (
 	"io"
 	"slices"
 
-	"pestle/internal/tracer/internal/wake"
+	"pestle/faults/tracer/internal/wake"
 )
 
 // This file lets several tracers share a clock.

@@ -7,9 +7,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/faults/tracer/internal/timekeeper"
+	"pestle/faults/tracer/internal/wake"
 	"pestle/internal/runclock"
-	"pestle/internal/tracer/internal/timekeeper"
-	"pestle/internal/tracer/internal/wake"
 )
 
 // stopsInARow is the number of stops after which timers and sockets get their turn.

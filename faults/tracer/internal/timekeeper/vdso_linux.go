@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/internal/tracer/internal/tracee"
+	"pestle/faults/tracer/internal/tracee"
 	"pestle/internal/vdsopatch"
 )
 

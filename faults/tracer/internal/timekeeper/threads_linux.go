@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/internal/tracer/internal/tracee"
+	"pestle/faults/tracer/internal/tracee"
 )
 
 // This file follows the traced threads and processes, and reaches their memory and descriptors.

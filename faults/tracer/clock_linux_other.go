@@ -6,8 +6,8 @@ import (
 	"errors"
 	"runtime"
 
-	"pestle/internal/tracer/internal/seccomp"
-	"pestle/internal/tracer/internal/wake"
+	"pestle/faults/tracer/internal/seccomp"
+	"pestle/faults/tracer/internal/wake"
 )
 
 func clockRules() []seccomp.Rule    { return nil }

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/internal/tracer/internal/tracee"
+	"pestle/faults/tracer/internal/tracee"
 )
 
 // This file keeps the timers that are no waits: those that send a signal, and timer descriptors.

@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/faults/tracer/internal/tracee"
+	"pestle/faults/tracer/internal/wake"
 	"pestle/internal/runclock"
-	"pestle/internal/tracer/internal/tracee"
-	"pestle/internal/tracer/internal/wake"
 )
 
 // This file decides when and how far the clock jumps.

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"pestle/internal/tracer/internal/seccomp"
+	"pestle/faults/tracer/internal/seccomp"
 )
 
 // This file ends the system calls that wait with a time limit.

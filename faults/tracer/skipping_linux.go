@@ -9,9 +9,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"pestle/internal/tracer/internal/seccomp"
-	"pestle/internal/tracer/internal/timekeeper"
-	"pestle/internal/tracer/internal/wake"
+	"pestle/faults/tracer/internal/seccomp"
+	"pestle/faults/tracer/internal/timekeeper"
+	"pestle/faults/tracer/internal/wake"
 )
 
 func clockRules() []seccomp.Rule    { return timekeeper.Rules() }

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"pestle/faults/tracer/internal/seccomp"
 	"pestle/internal/runclock"
-	"pestle/internal/tracer/internal/seccomp"
 )
 
 // This file lists the system calls at which a thread stops for the clock.
