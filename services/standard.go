@@ -27,10 +27,10 @@ type Standard struct {
 	Time string    `json:"time,omitempty"` // How time passes, such as TimeSkipped; "" is TimeReal.
 	Long LongWaits `json:"long,omitzero"`
 
-	Edition int `json:"edition,omitempty"` // The set of faults with which the plan was written. A replay always has the latest set.
+	Edition int `json:"edition,omitempty"` // The format of these fields. It selects no behaviour.
 }
 
-// Edition is the Standard.Edition of a new plan.
+// Edition is the Standard.Edition of a new plan, and the highest that a plan may have.
 const Edition = 3
 
 // The parts of the standard faults.
