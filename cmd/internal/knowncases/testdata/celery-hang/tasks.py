@@ -25,7 +25,7 @@ if os.environ["VERSION"] == "fixed":
     app.conf.update(task_soft_time_limit=2 * MINUTE, task_time_limit=4 * MINUTE)
 
 
-@app.task(name="digest", autoretry_for=[Exception], max_retries=None, default_retry_delay=MINUTE)
+@app.task(name="digest", autoretry_for=[Exception], dont_autoretry_for=[ValueError], max_retries=None, default_retry_delay=MINUTE)
 def digest(user):
     with contextlib.closing(psycopg2.connect(os.environ["DB"])) as db:
         db.autocommit = True

@@ -7,6 +7,16 @@ import os
 import nats
 
 
+def store(body):
+    try:
+        order = json.loads(body)["id"]
+    except (ValueError, KeyError, TypeError) as error:
+        print("dropping a malformed order:", repr(error), flush=True)
+        return
+    with open(os.environ["EFFECTS"], "a") as effects:
+        print(order, file=effects)
+
+
 async def main():
     options = {"max_reconnect_attempts": -1} if os.environ["VERSION"] == "fixed" else {}
     connection = await nats.connect(os.environ["NATS_URL"], **options)
@@ -14,8 +24,7 @@ async def main():
     while True:
         try:
             for message in await orders.fetch(1, timeout=2):
-                with open(os.environ["EFFECTS"], "a") as effects:
-                    print(json.loads(message.data)["id"], file=effects)
+                store(message.data)
                 await message.ack()
         except TimeoutError:
             pass

@@ -2,7 +2,7 @@ name: outbox-gap
 target: {kind: redis, nodes: 1}
 workload: {topic: orders}
 application:
-  env: {VERSION: buggy, DB: "postgresql://shop@{db.listen}/postgres", REDIS_URL: "{url}"}
+  env: {VERSION: buggy, DB: "postgresql://shop@{db.listen}/postgres?keepalives_idle=30&tcp_user_timeout=30000", REDIS_URL: "{url}"}
   processes:
     - name: db
       store: true

@@ -29,6 +29,16 @@ def relay():
             print("relay:", error, flush=True)
 
 
+def store(db, fields):
+    try:
+        order = json.loads(fields[b"order"])["id"]
+    except (ValueError, KeyError, TypeError) as error:
+        print("dropping a malformed order:", repr(error), flush=True)
+        return
+    db.execute("INSERT INTO outbox (id) VALUES (%s) ON CONFLICT DO NOTHING", [order])
+    db.commit()
+
+
 def consume(name):
     db, start = psycopg.connect(env["DB"]), "0"
     while True:
@@ -36,10 +46,7 @@ def consume(name):
             got = r.xreadgroup("billing", name, {"orders": start}, count=1, block=500)
             entries = got[0][1] if got else []
             for entry, fields in entries:
-                db.execute(
-                    "INSERT INTO outbox (id) VALUES (%s) ON CONFLICT DO NOTHING", [json.loads(fields[b"order"])["id"]]
-                )
-                db.commit()
+                store(db, fields)
                 r.xack("orders", "billing", entry)
             start = start if entries else ">"
         except redis.RedisError:

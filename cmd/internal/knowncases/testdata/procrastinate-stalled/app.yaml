@@ -1,7 +1,7 @@
 name: procrastinate-stalled
 application:
   command: [python3, tasks.py, work]
-  env: {VERSION: buggy, DB: "postgres://shop@{db.listen}/postgres", EFFECTS: "{data}/effects"}
+  env: {VERSION: buggy, DB: "postgres://shop@{db.listen}/postgres?keepalives_idle=30&tcp_user_timeout=30000", EFFECTS: "{data}/effects"}
   processes:
     - name: db
       store: true
