@@ -44,13 +44,17 @@ func isUserText(at secret.Place) bool {
 
 // Sealed returns the plan with a reference in the place of each secret, and the values in Secrets.
 // It recognises the secrets that the plan marks, and those of this process's environment.
-func (p Plan) Sealed() Plan {
+func (p Plan) Sealed() Plan { return p.sealedWith(nil) }
+
+// sealedWith is like Sealed, and also replaces some further secrets.
+func (p Plan) sealedWith(further []secret.Known) Plan {
 	if !p.runsUserText() {
 		return p
 	}
 	var finder secret.Finder
 	public := p.search(&finder)
 	finder.SearchEnvironment()
+	finder.Add(further...)
 	known := finder.Known()
 	if len(known) == 0 {
 		return p
@@ -157,9 +161,7 @@ func (p Plan) KnownSecrets() []secret.Known {
 	var finder secret.Finder
 	revealed, _ := p.Revealed() // no program can have got a missing value
 	revealed.search(&finder)
-	for _, name := range slices.Sorted(maps.Keys(revealed.Secrets)) {
-		finder.Add(secret.Known{Before: name, Value: revealed.Secrets[name]})
-	}
+	finder.Add(revealed.namedSecrets()...)
 	auth := cmp.Or(p.Target.Auth, new(target.Auth))
 	for _, name := range append(auth.Variables(), p.RequestVariables()...) {
 		finder.Add(secret.Known{Before: name, Value: os.Getenv(name)})
@@ -196,8 +198,16 @@ func (p Plan) SecretsOfFiles() []secret.Known {
 	return finder.Known()
 }
 
-// PublicText returns the texts of the sealed plan, which are stored as they are.
-func (p Plan) PublicText() string { return p.Sealed().allText() }
+// PublicText returns the texts of the sealed plan, which are stored as they are. In a revealed
+// plan, only Secrets may still show that a word is secret.
+func (p Plan) PublicText() string { return p.sealedWith(p.namedSecrets()).allText() }
+
+func (p Plan) namedSecrets() (list []secret.Known) {
+	for _, name := range slices.Sorted(maps.Keys(p.Secrets)) {
+		list = append(list, secret.Known{Before: name, Value: p.Secrets[name]})
+	}
+	return list
+}
 
 func (p Plan) allText() string {
 	var texts []string

@@ -68,8 +68,11 @@ func TestAStoredPlanHasOnlyTheNamesOfItsSecrets(t *testing.T) {
 	if revealed, err := stored.Revealed(); err != nil || revealed.Hash() != plan.Hash() {
 		t.Errorf("revealed, it is %s, %v", revealed.Canonical(), err)
 	}
-	if got := stored.Hider().Quoted("zq4-inherited zq6-url zq7-input orders 1"); got != "REDACTED REDACTED REDACTED orders 1" {
-		t.Errorf("a replay logs %q", got)
+	revealed, _ := stored.Revealed()
+	for _, p := range []Plan{stored, revealed} {
+		if got := p.Hider().Quoted("zq4-inherited zq6-url zq7-input orders 1"); got != "REDACTED REDACTED REDACTED orders 1" {
+			t.Errorf("a replay logs %q", got)
+		}
 	}
 }
 
