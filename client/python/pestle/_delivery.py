@@ -79,10 +79,11 @@ class Delivery(wire.Message):
         if not lease.blocks or (lease.state != "handling" and not lease.may_finish):
             return None
         blocks = lease.blocks[-1:] if ended else lease.blocks.copy()
-        await asyncio.sleep(0)  # A publish that was just passed to create_task() has yet to start.
+        if blocks[0].may_have_new_task():
+            await asyncio.sleep(0)  # A publish that was just passed to create_task() has yet to start.
         for block in blocks:
             block.outputs.closed |= ended
-            if failure := await block.outputs.find_unseen_failure():
+            if not block.outputs.is_empty and (failure := await block.outputs.find_unseen_failure()):
                 log.error("retrying message %s, because a publish of its handler has failed: %s", self.id, failure)
                 lease.may_finish = False
                 lease.retry()

@@ -35,7 +35,17 @@ class Handlers:
 class Handling:
     """One run of a handler. Creating it, on any thread, makes it current for the caller and its new tasks."""
 
-    __slots__ = ("__weakref__", "_handlers", "delivered", "headers", "on_end", "outer", "outputs", "task")
+    __slots__ = (
+        "__weakref__",
+        "_handlers",
+        "_last_callback",
+        "delivered",
+        "headers",
+        "on_end",
+        "outer",
+        "outputs",
+        "task",
+    )
 
     def __init__(self, handlers: Handlers, headers: Mapping[str, str], delivered: int) -> None:
         self._handlers, self.headers = handlers, headers
@@ -45,12 +55,18 @@ class Handling:
         self.outputs = Outputs()
         task = find_task()
         self.task = ref(task) if task else None
+        self._last_callback = _find_last_callback() if task else None
         handlers.running.add(self)
         current.set(self)
 
     @property
     def running(self) -> bool:
         return self in self._handlers.running
+
+    def may_have_new_task(self) -> bool:
+        """Report whether it may have created a task that has yet to start. Yielding would double a message's cost."""
+        last = _find_last_callback()
+        return last is not None and last is not self._last_callback
 
     def is_within(self, other: "Handling") -> bool:
         """Report whether this is the other one, or a block inside it."""
@@ -60,7 +76,7 @@ class Handling:
         return handling is other
 
     def end(self) -> None:
-        self.outputs.closed = True
+        self.outputs.closed, self._last_callback = True, None
         self._handlers.running.discard(self)
         self._handlers.ended.set()
         while self.on_end:
@@ -79,6 +95,14 @@ def list_running() -> list[Handling]:
             running.append(handling)
         handling = handling.outer
     return running
+
+
+def _find_last_callback() -> object:
+    """Return the last callback that the event loop has yet to run, or a new object if the loop does not tell."""
+    ready = getattr(asyncio.get_running_loop(), "_ready", None)
+    if ready is None:
+        return object()
+    return ready[-1] if ready else None
 
 
 def list_outputs() -> list[Outputs]:

@@ -49,6 +49,11 @@ class Outputs:
         self._failed_batches: dict[object, Error] = {}  # those whose submit() has raised since their latest wait()
         self._waiters: list[Callable[[], object]] = []
 
+    @property
+    def is_empty(self) -> bool:
+        """Whether nothing is pending, and nothing has failed. Another thread adds a failure before it ends the wait."""
+        return not (self.pending or self._failed or self._failed_batches)
+
     def take(self, output: Output) -> None:
         if output.error:
             self._failed[output] = None
