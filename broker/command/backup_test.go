@@ -78,8 +78,8 @@ func TestFailedBackupLeavesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, handler := range map[string]http.HandlerFunc{
-		"404": http.NotFound,
-		"truncated":     func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("PSTLBKUP")) },
+		"404":       http.NotFound,
+		"truncated": func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("PSTLBKUP")) },
 	} {
 		node := httptest.NewServer(handler)
 		wantCommand(t, cli.ExitViolation, want, "broker", "backup", "old", "--force", "--http", node.Listener.Addr().String())

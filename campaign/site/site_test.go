@@ -137,7 +137,7 @@ func TestOtherSitesMayOnlyLink(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.Close()
+	defer func() { _ = s.Close() }()
 	for destination, want := range map[string]int{"document": 200, "script": 403, "iframe": 403} {
 		r, w := httptest.NewRequest(http.MethodGet, "http://localhost/", nil), httptest.NewRecorder()
 		r.Header.Set("Sec-Fetch-Site", "cross-site")
