@@ -9,9 +9,11 @@ import (
 
 // This file reads and checks a service's part of a scenario.
 
-// Key is the scenario key that describes a service, and FaultsWord the value of the key faults that selects
-// the standard faults.
-const Key, FaultsWord = applicationKey, standardKey
+// Key is the scenario key that describes a service.
+const Key = applicationKey
+
+// FaultsWord is the value of the key faults that selects the standard faults.
+const FaultsWord = standardKey
 
 // Keys returns the scenario keys of a service.
 func Keys() []form.Key { return append(applicationKeys(), standardKeys()...) }

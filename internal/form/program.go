@@ -11,6 +11,7 @@ import (
 
 // This file has the limits of the programs that a file names.
 
+// The limits of a program that a user names.
 const (
 	MaxCommandWords = 256 // the most items of a command
 	MaxVariables    = 256 // the most variables of a program

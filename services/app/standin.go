@@ -16,7 +16,10 @@ type (
 )
 
 // The files in Surroundings.TrustDir from which a service learns to trust the StandIn.
-const TrustPEM, TrustJava = outside.PEMFile, outside.JavaFile
+const (
+	TrustPEM  = outside.PEMFile
+	TrustJava = outside.JavaFile
+)
 
 // NewStandIn returns the StandIn of a plan, and reports whether the plan relies on it. If it does not, a
 // run can do without one.

@@ -3,7 +3,6 @@ package check
 import (
 	"cmp"
 	"fmt"
-	"time"
 
 	"pestle/internal/appnote"
 	"pestle/internal/finding"
@@ -17,7 +16,7 @@ const (
 	// usualAttempts is the first attempt and 25 retries, which is the highest default of the common job queues.
 	usualAttempts = 26
 	// shortestWatch is the time in which retries count as going on for good.
-	shortestWatch = int64(time.Hour)
+	shortestWatch = int64(3600_000_000_000) // one hour, in ns
 )
 
 // noteAttempts takes in the notes about the attempts at a malformed input.

@@ -60,7 +60,7 @@ func (r Run) stallAdvice(v check.Violation) string {
 		patience = "standard.recover_within" + r.Application.above(appnote.RecoveryWait)
 	}
 	switch {
-	case check.IsCrashLoop(check.Violation(v)):
+	case check.IsCrashLoop(v):
 		return "Restarts did not help. The log of each life is in logs/application-*.log."
 	case v.Code == "waits-on-silent-connection":
 		return "The work went on once the connection was reset. Give the call a timeout, or the socket a keepalive that is shorter than the default of two hours."
