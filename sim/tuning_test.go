@@ -20,6 +20,7 @@ func TestStaticPlanReachesEveryThresholdAndOrigin(t *testing.T) {
 	for i, name := range scenarios.OriginNames() {
 		s.Origins[name] = int64(1001 + i)
 	}
+	delete(s.Thresholds, "max_move_bytes") // it sets nothing, but stored plans have it, and each seed keeps its draws
 	got := tuningOf(s)
 	seen := map[int64]bool{got.uptime: true, got.wall: true}
 	for _, v := range []reflect.Value{reflect.ValueOf(got.thresholds), reflect.ValueOf(got.origins)} {
