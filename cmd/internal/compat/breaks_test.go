@@ -10,6 +10,13 @@ import (
 // breaks lists what the latest release's manual shows and no longer works. key names a difference, or
 // several if it ends with *. step is a part of its upgrade step in the changelog. A release empties the list.
 var breaks = []struct{ key, step string }{
+	{"flag pestle broker --tcp-address default", "listen on 127.0.0.1"},
+	{"flag pestle broker --http-address default", "listen on 127.0.0.1"},
+	{"flag pestle broker --https-address default", "listen on 127.0.0.1"},
+	{"flag pestle lookupd --tcp-address default", "listen on 127.0.0.1"},
+	{"flag pestle lookupd --http-address default", "listen on 127.0.0.1"},
+	{"flag pestle to-file --output-dir default", "`pestle to-file` writes to the current directory"},
+	{"flag pestle topic retention --keep-unfinished default", "`keep_unfinished` is true by default"},
 	{"scenario-key .control*", "write `baseline` for `control`"},
 	{"scenario-key .target.address*", "For `target.address` and `target.http`, write `target.running"},
 	{"scenario-key .target.http*", "For `target.address` and `target.http`, write `target.running"},
