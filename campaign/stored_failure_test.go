@@ -58,7 +58,7 @@ func TestNotesThatCannotBeJudgedRuleOutAPass(t *testing.T) {
 		t.Fatal(err)
 	}
 	result, err := Check(path)
-	if err != nil || result.Outcome != reports.Inconclusive || !strings.Contains(result.File.Reason, "cannot judge") {
+	if err != nil || result.Outcome != reports.Inconclusive || !strings.Contains(result.File.Reason, "cannot check") {
 		t.Errorf("the check is %s (%s): %v", result.Outcome, result.File.Reason, err)
 	}
 }

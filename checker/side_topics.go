@@ -40,7 +40,7 @@ func (s *sideTopics) doubt() string {
 	if s.unread == "" {
 		return ""
 	}
-	return fmt.Sprintf("the history describes side topics with notes that Pestle cannot judge, such as %.40q", s.unread)
+	return fmt.Sprintf("the history describes side topics with notes that Pestle cannot check, such as %.40q", s.unread)
 }
 
 // sideResult returns the result of a property of side topics. The property is checked if

@@ -44,9 +44,8 @@ var retiredWords = map[string]string{
 // filesWithReleasedWords lists the files that may use the words that this test bans, with
 // the reason for each.
 var filesWithReleasedWords = map[string]string{
-	"docs/reference/glossary.md": "it explains the released names",
-	"checker/not_early.go":       "two of its counters are released keys of verdict.json",
-	"docs/reference/codes.md":    "it lists those sentences",
+	"docs/reference/glossary.md":      "it explains the released names",
+	"campaign/stored/old_counters.go": "two of its sentences are keys in stored verdicts",
 }
 
 // releasedName matches names, as opposed to prose: a code span, a struct tag, a flag, or
