@@ -15,8 +15,9 @@ import (
 // With the context of a running Handler, those are the publishes with that context, and those with
 // no handler's context since the handler started. Each failure is returned to the handler once.
 //
-// Any other context does not say who calls. A failure is then returned by the calls that wait for
-// it, or else by the next, and by every call while a message is unanswered whose output it may be.
+// Any other context does not say who calls. A failure is then returned by the next call of the
+// goroutine that has published. It is also returned by the calls that wait for it, or else by the next,
+// and by every call while a message is unanswered whose output it may be.
 // Use a Batch to get exactly the failures of your own publishes.
 func (c *Client) Flush(ctx context.Context) error {
 	f := &c.publisher.failures
@@ -37,6 +38,7 @@ func (f *failures) take(ctx context.Context, before *error) error {
 	if latest == nil {
 		return nil
 	}
+	own := f.takeOfGoroutine(goroutineID())
 	if caller := outputsOf(ctx); caller != nil {
 		return f.takeFor(caller)
 	}
@@ -49,7 +51,7 @@ func (f *failures) take(ctx context.Context, before *error) error {
 			err = cmp.Or(err, f.findUnowned(o))
 		}
 	}
-	return markUncertain(cmp.Or(f.takeUnreported(), err))
+	return cmp.Or(own, markUncertain(cmp.Or(f.takeUnreported(), err)))
 }
 
 // markUncertain adds to a failure, if there is one, that Flush does not know whose it is.
@@ -134,6 +136,31 @@ type failures struct {
 	owned      map[*outputs]error // the first of each handler since its Flush
 	unowned    unownedFailure
 	unreported error // the first that is left for a Flush without a handler's context
+
+	// The first failure of each goroutine outside handlers since its Flush, so that no other Flush can take it
+	// away. A goroutine may end without a Flush, so the newer map replaces the older one when it is full.
+	byGoroutine, byEarlierGoroutine map[string]error
+}
+
+// rememberedGoroutines is the size at which that happens.
+const rememberedGoroutines = 100_000
+
+// addOfGoroutine needs the lock.
+func (f *failures) addOfGoroutine(id string, err error) {
+	if f.byGoroutine == nil || len(f.byGoroutine) >= rememberedGoroutines {
+		f.byEarlierGoroutine = f.byGoroutine
+		f.byGoroutine = map[string]error{}
+	}
+	f.byGoroutine[id] = cmp.Or(f.byGoroutine[id], err)
+}
+
+func (f *failures) takeOfGoroutine(id string) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	err := cmp.Or(f.byEarlierGoroutine[id], f.byGoroutine[id])
+	delete(f.byEarlierGoroutine, id)
+	delete(f.byGoroutine, id)
+	return err
 }
 
 // unownedFailure is the latest failure of a publish that had no handler's context.
@@ -155,6 +182,9 @@ func (f *failures) add(p *publish) {
 	defer f.mu.Unlock()
 	err := p.err
 	f.latest.Store(&err)
+	if p.goroutine != "" {
+		f.addOfGoroutine(p.goroutine, err)
+	}
 	if p.owner == nil {
 		f.unowned = unownedFailure{err, max(p.moment, f.unowned.moment), map[*outputs]bool{}}
 		f.unreported = cmp.Or(f.unreported, err)

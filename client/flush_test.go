@@ -133,3 +133,12 @@ func TestAFailureIsKeptForTheMessagesOfAnotherClient(t *testing.T) {
 		wantError(w, d.Finish(), ErrLeaseLost)
 	})
 }
+
+func TestTheFlushOfAnotherGoroutineDoesNotHideAFailure(t *testing.T) {
+	simulateFlushes(t, func(w *flushWorld) {
+		w.failPublish(w.Context())
+		other := start(func() error { return w.Flush(w.Context()) })
+		wantError(w, await(w, other), ErrNotStored)
+		w.wantOneFailure(w.Context())
+	})
+}

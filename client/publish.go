@@ -74,6 +74,10 @@ func (c *Client) submitAsync(p *publish, m *Message) error {
 	} else if p.batch != nil && p.batch.creator.add() {
 		p.awaited = p.batch.creator
 	}
+	isLeftToFlush := p.callback == nil && p.batch == nil && p.awaited == nil
+	if isLeftToFlush {
+		p.goroutine = goroutineID()
+	}
 	err := c.submit(p, m)
 	if err != nil { // it was not accepted
 		var unseen error
@@ -208,6 +212,7 @@ type publish struct {
 	stopWatching func() bool // ends the watch on the context; may be nil
 	async        bool
 	moment       uint64     // of the call of PublishAsync
+	goroutine    string     // the caller of PublishAsync, if only a Flush can report a failure to it
 	owner        *outputs   // nil unless PublishAsync had the context of a running handler
 	awaited      *awaited   // nil unless the answer to a delivery waits for it
 	batch        *Batch     // nil unless it was published through one
