@@ -28,7 +28,8 @@ func (f *Finder) Known() []Known { return slices.Clone(f.known) }
 // Add adds secrets that were found in another way.
 func (f *Finder) Add(secrets ...Known) {
 	for _, k := range secrets {
-		if strings.TrimSpace(k.Value) != "" && !HasReference(k.Value) && !slices.Contains(f.known, k) {
+		hasValue := strings.TrimSpace(k.Value) != "" && !HasReference(k.Value)
+		if hasValue && !namesMethod(k) && !slices.Contains(f.known, k) {
 			f.known = append(f.known, k)
 		}
 	}

@@ -45,6 +45,11 @@ func isVariable(name, value string) bool {
 	return isName(name) && !plainValue.MatchString(value) && !HasReference(value)
 }
 
+// method matches a setting that chooses a method of authentication, such as "--auth=trust".
+var method = regexp.MustCompile(`(?i)auth=(trust|reject|peer|ident|md5|password|scram-sha-\d+|basic|digest|bearer|plain|ldap|cert|oauth2?|oidc|sasl|iam|enabled|disabled|required)$`)
+
+func namesMethod(k Known) bool { return method.MatchString(k.Before + "=" + k.Value) }
+
 // Stored subjects depend on this pattern too, because they have no digest of such a file.
 var fileName = regexp.MustCompile(`(?i)secret|passw|token|credential|^\.env|\.(env|key|pem|p12|pfx|jks|creds)$`)
 

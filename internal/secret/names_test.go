@@ -125,3 +125,13 @@ func TestNamesOfSecretFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestAMethodOfAuthenticationIsNoSecret(t *testing.T) {
+	for value, want := range map[string]int{"trust": 0, "scram-sha-256": 0, "trust-me-9": 1} {
+		var f Finder
+		f.SearchCommand([]string{"initdb", "--auth", value})
+		if got := min(len(f.Known()), 1); got != want {
+			t.Errorf("--auth %s has the secrets %v", value, f.Known())
+		}
+	}
+}
