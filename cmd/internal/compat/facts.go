@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,6 +33,14 @@ func relaxed(key, then, now string) bool {
 	return strings.HasSuffix(key, atLeast) && (err != nil || b <= a) || strings.HasSuffix(key, atMost) && (err != nil || b >= a)
 }
 
+// goPackage matches the package in the name of a Go type.
+var goPackage = regexp.MustCompile("`[a-z]+\\.")
+
+// isMovedType reports whether a JSON field's type has only moved to another Go package. That name is only a label.
+func isMovedType(key, then, now string) bool {
+	return strings.HasPrefix(key, "field ") && goPackage.ReplaceAllString(then, "`") == goPackage.ReplaceAllString(now, "`")
+}
+
 // Difference is an incompatibility between a release and the working tree.
 type Difference struct{ Key, Detail string }
 
@@ -41,7 +50,7 @@ func (f Facts) Lost(now Facts) []Difference {
 	var list []Difference
 	for _, key := range slices.Sorted(maps.Keys(f)) {
 		switch value, ok := now[key]; {
-		case relaxed(key, f[key], value):
+		case relaxed(key, f[key], value), isMovedType(key, f[key], value):
 		case !ok:
 			list = append(list, Difference{key, fmt.Sprintf("is gone (was %q)", f[key])})
 		case value != f[key]:
