@@ -13,15 +13,16 @@ import (
 // with such a setting takes the value from the variable of that name.
 func SealSettings(settings []string) []string {
 	sealed := slices.Clone(settings)
+	named := map[string]string{} // shared, so that two secrets never get one name
 	for i, setting := range settings {
 		if path, value, _ := strings.Cut(setting, "="); value != "" {
-			sealed[i] = path + "=" + sealSetting(path, value)
+			sealed[i] = path + "=" + sealSetting(path, value, named)
 		}
 	}
 	return sealed
 }
 
-func sealSetting(path, value string) string {
+func sealSetting(path, value string, named map[string]string) string {
 	parts := append([]string{""}, strings.Split(path, ".")...)
 	at := secret.Place{Field: parts[len(parts)-1]}
 	if parent := parts[len(parts)-2]; slices.Contains(userMaps, parent) || strings.HasPrefix(path, clientKey+".settings.") {
@@ -35,7 +36,13 @@ func sealSetting(path, value string) string {
 	if at.Key == "" && !strings.ContainsAny(value, "[{ :") {
 		known = slices.DeleteFunc(known, func(k secret.Known) bool { return !secret.IsDistinctive(k.Value) })
 	}
-	return secret.NewSealer(known, "").Seal(at, value)
+	isWholeSecret := slices.ContainsFunc(known, func(k secret.Known) bool { return k.Value == value })
+	if at.Field == "env" && !isWholeSecret {
+		at.Field = "" // Settings identify a campaign, so the rest of the variable must stay.
+	}
+	sealer := secret.NewSealer(known, "")
+	sealer.Values = named
+	return sealer.Seal(at, value)
 }
 
 // SearchSetting shows a finder a scenario, or the value of one of its keys.

@@ -117,7 +117,7 @@ func TestSealedSettingsGiveTheSameSealedPlan(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	for _, setting := range []string{
-		"application.env.DB_PASSWORD=zq0", "application.env.BROKER=amqp://u:zq0@mq", "application.env={A_TOKEN: zq0}",
+		"application.env.DB_PASSWORD=zq0", "application.env={A_TOKEN: zq0}",
 		"application.prepare=[tool, --secret, zq0]", "application.env.DB_PASSWORD='zq0: a'",
 	} {
 		sealed := SealSettings([]string{setting})
@@ -141,5 +141,23 @@ func TestTheSecretsOfFilesAreLearned(t *testing.T) {
 	plan.Workload.Application.Dir = dir
 	if got := plan.Hider(plan.SecretsOfFiles()...).Quoted("zq1-env zq2-file zq3-file zq4-usual zq5-named zq6-unused fast"); got != strings.Repeat("REDACTED ", 5)+"zq6-unused fast" {
 		t.Error(got)
+	}
+}
+
+func TestSealedSettingsDifferWhereTheSettingsDo(t *testing.T) {
+	got := SealSettings([]string{
+		"application.env.OPTS=bug=none password=Zq50opts9",
+		"application.env.BROKER=amqp://u:zq0@mq",
+		"application.env.DB_PASSWORD=Zq51first",
+		"application.command=[app, --db-password, Zq52second]",
+	})
+	want := []string{
+		"application.env.OPTS=bug=none password=__secret_PASSWORD__",
+		"application.env.BROKER=amqp://u:__secret_BROKER_SECRET__@mq",
+		"application.env.DB_PASSWORD=__secret_DB_PASSWORD__",
+		"application.command=[app, --db-password, __secret_DB_PASSWORD_2__]",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }

@@ -20,6 +20,10 @@ import (
 // systems.ErrMissing if a system or release is not installed. CheckPrograms starts nothing
 // and writes no file.
 func CheckPrograms(plan scenarios.Plan) error {
+	plan, err := plan.Revealed() // a program's name may equal a secret
+	if err != nil {
+		return err
+	}
 	system, err := catalog.Open(plan.Target)
 	if err != nil {
 		return err
