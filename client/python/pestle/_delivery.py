@@ -80,10 +80,11 @@ class Delivery(wire.Message):
             return None
         blocks = lease.blocks[-1:] if ended else lease.blocks.copy()
         if blocks[0].may_have_new_task():
-            await asyncio.sleep(0)  # A publish that was just passed to create_task() has yet to start.
+            await blocks[0].let_tasks_run()  # A publish that was just passed to create_task() has yet to start.
         for block in blocks:
+            failure = None if block.outputs.is_empty else await block.outputs.find_unseen_failure(block.let_tasks_run)
             block.outputs.closed |= ended
-            if not block.outputs.is_empty and (failure := await block.outputs.find_unseen_failure()):
+            if failure:
                 log.error("retrying message %s, because a publish of its handler has failed: %s", self.id, failure)
                 lease.may_finish = False
                 lease.retry()
@@ -144,6 +145,7 @@ class Delivery(wire.Message):
     async def _settle(self, raised: BaseException | None, interrupted: bool = False) -> bool:
         """Answer according to a handler's exception, and report whether that exception is dealt with."""
         lease = self._lease
+        lease.blocks[-1].note_return()
         while isinstance(raised, BaseExceptionGroup) and len(raised.exceptions) == 1:  # as from a TaskGroup
             raised = raised.exceptions[0]
         if raised is not None:

@@ -72,10 +72,10 @@ class _Child:
 
     def add_failure(self, submit: "Submit", error: Error) -> None:
         handling = submit.origin.handling
-        if not handling or not handling.running:
+        if not handling or handling.outputs.returned:
             self._note_end_of_handler()
         elif not self.failure:
-            handling.on_end.append(self._note_end_of_handler)
+            handling.on_return.append(self._note_end_of_handler)
         self.failure = _supersede(self.failure, submit, error)
 
     def _note_end_of_handler(self) -> None:

@@ -5,11 +5,17 @@ import itertools
 import threading
 from collections.abc import Callable, Mapping
 from contextvars import ContextVar
+from typing import Any
 from weakref import ref
 
-from ._outputs import Outputs
+from ._errors import Error
+from ._loop import list_ready
+from ._outputs import Output, Outputs
 
 moments = itertools.count(1)  # It orders events, even within one tick of a clock.
+
+_MOST_TURNS = 100  # how many turns of the event loop a handler's tasks get to reach a publish; one may spin for ever
+_BLIND_TURNS = 5  # the same if the loop does not tell whether they can run
 
 
 class Handlers:
@@ -41,7 +47,7 @@ class Handling:
         "_last_callback",
         "delivered",
         "headers",
-        "on_end",
+        "on_return",
         "outer",
         "outputs",
         "task",
@@ -51,10 +57,10 @@ class Handling:
         self._handlers, self.headers = handlers, headers
         self.outer: Handling | None = current.get()
         self.delivered = delivered  # the moment at which the application got the message
-        self.on_end: list[Callable[[], None]] = []
-        self.outputs = Outputs()
+        self.on_return: list[Callable[[], None]] = []
         task = find_task()
         self.task = ref(task) if task else None
+        self.outputs = Outputs(self.task)
         self._last_callback = _find_last_callback() if task else None
         handlers.running.add(self)
         current.set(self)
@@ -68,6 +74,18 @@ class Handling:
         last = _find_last_callback()
         return last is not None and last is not self._last_callback
 
+    async def let_tasks_run(self) -> None:
+        """Yield until its tasks and callbacks have ended or wait, as for a publish."""
+        ready = list_ready()
+        for _ in range(_BLIND_TURNS if ready is None else _MOST_TURNS):
+            if ready is not None and not self._owns_any(list(ready)):  # Other threads add to the original.
+                return
+            await asyncio.sleep(0)
+
+    def _owns_any(self, handles: list[Any]) -> bool:
+        handlings = (handle._context.get(current) for handle in handles)
+        return any(handling and handling.is_within(self) for handling in handlings)
+
     def is_within(self, other: "Handling") -> bool:
         """Report whether this is the other one, or a block inside it."""
         handling: Handling | None = self
@@ -75,12 +93,17 @@ class Handling:
             handling = handling.outer
         return handling is other
 
+    def note_return(self) -> None:
+        """Note that the handler's own code has ended. It counts as running until its answer is decided."""
+        self.outputs.returned = True
+        while self.on_return:
+            self.on_return.pop()()
+
     def end(self) -> None:
-        self.outputs.closed, self._last_callback = True, None
+        self.outputs.close()
+        self._last_callback = None
         self._handlers.running.discard(self)
         self._handlers.ended.set()
-        while self.on_end:
-            self.on_end.pop()()
 
 
 current: ContextVar[Handling | None] = ContextVar("pestle.handling", default=None)
@@ -99,7 +122,7 @@ def list_running() -> list[Handling]:
 
 def _find_last_callback() -> object:
     """Return the last callback that the event loop has yet to run, or a new object if the loop does not tell."""
-    ready = getattr(asyncio.get_running_loop(), "_ready", None)
+    ready = list_ready()
     if ready is None:
         return object()
     return ready[-1] if ready else None
@@ -115,8 +138,17 @@ def find_child_task() -> asyncio.Task[object] | None:
     handling = current.get()
     if not handling or calling_thread.get():
         return None
-    task = asyncio.current_task()
-    return None if handling.task and handling.task() is task else task
+    task = find_task()
+    is_own = handling.task and handling.task() is task
+    return task if isinstance(task, asyncio.Task) and not is_own else None
+
+
+def note_refusal(error: Error) -> None:
+    """Note that a call has raised instead of starting a publish, which a handler misses if a task of it dies so."""
+    if task := find_child_task():
+        output = Output(list_outputs(), None, task)
+        output.seen = True
+        output.decide(error)
 
 
 def is_alive(caller: object) -> bool:

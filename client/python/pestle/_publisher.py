@@ -17,7 +17,7 @@ from ._busy import BUSY, time_for_retry
 from ._connection import DENIALS, Connection
 from ._errors import Error, NotStored, OutcomeUnknown, log, look_up
 from ._failures import Failures, Submit
-from ._handling import find_child_task, list_outputs
+from ._handling import find_child_task, list_outputs, note_refusal
 from ._link import Link, backoff, explain
 from ._options import PublishOptions, check_range
 from ._outputs import Output
@@ -50,18 +50,18 @@ class _WatchedOutcome(_Outcome):
     output: Output
 
     def result(self) -> wire.Receipt:
-        self.output.seen |= self.done()
+        self.output.note_look(find_child_task())
         return super().result()
 
     def exception(self) -> BaseException | None:
-        self.output.seen |= self.done()
+        self.output.note_look(find_child_task())
         return super().exception()
 
     def __await__(self) -> Generator[Any, None, wire.Receipt]:
         try:
             return (yield from super().__await__())
         finally:
-            self.output.seen |= self.done()
+            self.output.note_look(find_child_task())
 
 
 def peek_error(outcome: asyncio.Future[wire.Receipt]) -> BaseException | None:
@@ -72,19 +72,19 @@ def peek_error(outcome: asyncio.Future[wire.Receipt]) -> BaseException | None:
 def mark_seen(outcome: asyncio.Future[wire.Receipt]) -> None:
     """Note that the program has looked at a copy of a result. Any thread may call it."""
     if isinstance(outcome, _WatchedOutcome):
-        outcome.output.seen = True
+        outcome.output.note_look(None)
 
 
 def _create_outcome(
     loop: asyncio.AbstractEventLoop, is_submit: bool, tally: Tally | None
 ) -> tuple[_Outcome, Output | None]:
     """Return the future of a new publish, and its record if the answer to a delivery must wait for it."""
-    task = None if is_submit else find_child_task()
+    task = find_child_task()
     owners = tally.list_owners() if tally else list_outputs() if is_submit or task else []
     if not owners:
         return _Outcome(loop=loop), None
     output = Output(owners, tally, task)
-    if task:
+    if not is_submit:
         return _Outcome(loop=loop), output
     outcome = _WatchedOutcome(loop=loop)
     outcome.output = output
@@ -127,6 +127,13 @@ class Publish:
         return self.error or next((link.busy for link in self.links if link.busy), None) or explain(self.links)
 
 
+def _fail_output(publish: Publish, output: Output, error: Error) -> None:
+    is_cancelled, is_awaited = publish.outcome.cancelled(), not (publish.submit or publish.tally)
+    # The program knows what it has cancelled. A publish() raises, but that may be too late for its handler.
+    output.seen = is_cancelled or (is_awaited and not output.is_late)
+    output.decide(error, publish.outcome, find_child_task() if is_cancelled else None)
+
+
 class Publisher:
     def __init__(self, shared: Shared) -> None:
         self._shared, self._config, self._stats = shared, shared.config, shared.stats
@@ -154,6 +161,23 @@ class Publisher:
         tally: Tally | None = None,
     ) -> Publish:
         """Start a publish. The submitter is the task or thread whose flush() must report its failure."""
+        try:
+            return self._start(topic, body, headers, timeout, options, submitter, tally)
+        except Exception as error:
+            if not tally:  # A batch notes its own.
+                note_refusal(NotStored(f"the message was not stored: its call raised {error!r}"))
+            raise
+
+    def _start(
+        self,
+        topic: str,
+        body: bytes | str,
+        headers: Mapping[str, str] | None,
+        timeout: float | None,
+        options: PublishOptions,
+        submitter: object,
+        tally: Tally | None,
+    ) -> Publish:
         if self._closed:
             self._stats.not_stored += 1
             raise NotStored("the client is closed")
@@ -339,8 +363,7 @@ class Publisher:
         if publish.tally:
             publish.tally.add(error)
         if publish.output:
-            publish.output.seen |= publish.outcome.cancelled()  # The program knows what it has cancelled.
-            publish.output.decide(error)
+            _fail_output(publish, publish.output, error)
         if publish.outcome.cancelled():
             return
         publish.outcome.set_exception(error)
@@ -388,7 +411,7 @@ class Publisher:
         ]
         if failure := await self._failures.take(caller, seen):
             for block in caller.blocks:
-                block.outputs.note_flush()
+                block.outputs.note_report(None, find_child_task())
             raise copy.copy(failure)
 
     async def wait_for_batch(self, tally: Tally) -> None:

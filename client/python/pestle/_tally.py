@@ -6,8 +6,8 @@ import copy
 from collections.abc import Iterator
 
 from ._errors import Error, NotStored, OutcomeUnknown
-from ._handling import list_outputs
-from ._outputs import Outputs
+from ._handling import find_child_task, list_outputs
+from ._outputs import Output, Outputs
 from ._wire import Receipt
 
 
@@ -45,8 +45,7 @@ class Tally:
 
     def _add_raised(self, error: Error) -> None:
         self.add(error)
-        for owner in self.list_owners():
-            owner.fail_batch(self, copy.copy(error))
+        Output(self.list_owners(), self, None).decide(error)
 
     def check(self) -> None:
         """Raise unless all messages are stored. NotStored is then true of every publish that has failed."""
@@ -54,5 +53,5 @@ class Tally:
             raise OutcomeUnknown("the message may have been stored: the client has stopped without its outcome")
         if error := self._first.get(OutcomeUnknown) or self._first.get(NotStored):
             for owner in self.list_owners():
-                owner.note_wait(self)
+                owner.note_report(self, find_child_task())
             raise copy.copy(error)

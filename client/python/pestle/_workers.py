@@ -4,7 +4,7 @@ import asyncio
 import concurrent.futures
 import contextvars
 import inspect
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from typing import Any
 
 from ._delivery import Delivery
@@ -24,8 +24,8 @@ async def _find_failure(result: object) -> BaseException | None:
     """Interpret what a handler has returned. A message is not finished while its work is undone."""
     while inspect.isawaitable(result) or isinstance(result, concurrent.futures.Future):
         result = await (asyncio.wrap_future(result) if isinstance(result, concurrent.futures.Future) else result)
-    if inspect.isgenerator(result) or inspect.isasyncgen(result):
-        return TypeError("the handler returned a generator, which nothing would run")
+    if isinstance(result, Iterator | AsyncIterator):
+        return TypeError(f"the handler returned an iterator ({type(result).__name__}), which nothing would run")
     if result is False:  # as in pynsq
         return Error("the handler returned False")
     if isinstance(result, type) and issubclass(result, BaseException):

@@ -19,6 +19,8 @@ ONLY_IN_PYTHON = [
     for handler, commands, state in [
         ("return a rejection", "REJECT", "rejected"),
         ("return a generator", "REQ 1s", "retried"),
+        ("return a map", "REQ 1s", "retried"),
+        ("return a list", "FIN", "finished"),
         ("return a failing coroutine", "REQ 1s", "retried"),
         ("return a failing future", "REQ 1s", "retried"),
         ("postpone by a text", "REQ 1s", "retried"),
@@ -67,6 +69,10 @@ async def behave(api: Api, client: Any, name: str, delivery: Any) -> object:
             return pestle.Reject()
         case "return a generator":
             return (each for each in raised)
+        case "return a map":
+            return map(str, raised)
+        case "return a list":
+            return list(raised)
         case "return a failing coroutine":
             return behave(api, client, "fail", delivery)
         case "return a failing future":

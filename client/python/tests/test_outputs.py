@@ -76,6 +76,104 @@ async def gathers(api: Api, client: Any, delivery: Any, topic: str) -> None:
     await asyncio.gather(client.publish(topic, "x"), return_exceptions=True)
 
 
+async def with_wait_for(client: Any, topic: str) -> None:
+    await asyncio.wait_for(client.publish(topic, "x"), 5)
+
+
+async def with_gather(client: Any, topic: str) -> None:
+    await asyncio.gather(client.publish("t", "y"), client.publish(topic, "x"))
+
+
+async def in_a_group(client: Any, topic: str) -> None:
+    async with asyncio.TaskGroup() as group:
+        group.create_task(with_wait_for(client, topic))
+
+
+async def in_turn(client: Any, topic: str) -> None:
+    await asyncio.wait_for(client.publish("t", "y"), 5)
+    await with_wait_for(client, topic)
+
+
+async def after_a_pause(client: Any, topic: str) -> None:
+    await client.publish("t", "y")
+    await asyncio.sleep(0.2)
+    await client.publish(topic, "x")
+
+
+async def with_a_slow_cleanup(client: Any, topic: str) -> None:
+    try:
+        await client.publish(topic, "x")
+    finally:
+        await asyncio.sleep(1)
+
+
+async def until_a_timeout(client: Any, topic: str) -> None:
+    async with asyncio.timeout(0.2):
+        await client.publish(topic if topic == "t" else "full", "x")
+
+
+async def until_wait_for_expires(client: Any, topic: str) -> None:
+    await asyncio.wait_for(client.publish(topic if topic == "t" else "full", "x"), 0.2)
+
+
+async def awaiting_a_submit(client: Any, topic: str) -> None:
+    await (await client.submit(topic, "x"))
+
+
+async def gathering_submits(client: Any, topic: str) -> None:
+    await asyncio.gather(await client.submit(topic, "x"))
+
+
+async def with_a_flush(client: Any, topic: str) -> None:
+    await client.submit(topic, "x")
+    await client.flush()
+
+
+async def in_a_batch(client: Any, topic: str) -> None:
+    async with client.batch() as batch:
+        await batch.submit(topic, "x")
+
+
+async def with_an_invalid_body(client: Any, topic: str) -> None:
+    await client.publish("t", "x" if topic == "t" else {})
+
+
+async def with_an_invalid_topic(client: Any, topic: str) -> None:
+    await client.submit(topic if topic == "t" else "no topic", "x")
+
+
+JOBS = (
+    with_wait_for,
+    with_gather,
+    in_a_group,
+    in_turn,
+    after_a_pause,
+    with_a_slow_cleanup,
+    until_a_timeout,
+    until_wait_for_expires,
+    awaiting_a_submit,
+    gathering_submits,
+    with_a_flush,
+    in_a_batch,
+    with_an_invalid_body,
+    with_an_invalid_topic,
+)
+
+
+def run_in_task(job: Callable[[Any, str], Coroutine[Any, Any, None]], then: str) -> Handler:
+    async def handler(api: Api, client: Any, delivery: Any, topic: str) -> None:
+        _tasks.add(task := asyncio.create_task(job(client, topic)))
+        if then == "works on":
+            await asyncio.sleep(0.5)
+        elif then == "looks":
+            await asyncio.gather(task, return_exceptions=True)
+        elif then == "finishes":
+            await delivery.finish()
+
+    handler.__name__ = f"publishes {job.__name__}, and {then}"
+    return handler
+
+
 class OutputTest(ModelTest):
     def check_answer(self, handler: Handler, topic: str, answer: str, only_asyncio: bool = False) -> None:
         async def test(api: Api, model: Model, client: Any) -> None:
@@ -109,6 +207,40 @@ class OutputTest(ModelTest):
         for handler in (forgets_a_task, forgets_a_task_that_ends_first):
             self.check_answer(handler, "t", "FIN", only_asyncio=True)
             self.check_answer(handler, "missing", "REQ", only_asyncio=True)
+
+    def test_a_task_that_dies_of_a_publish_is_a_retry(self) -> None:
+        for job in JOBS:
+            for then in ("returns", "works on"):
+                self.check_answer(run_in_task(job, then), "t", "FIN", only_asyncio=True)
+                self.check_answer(run_in_task(job, then), "missing", "REQ", only_asyncio=True)
+            self.check_answer(run_in_task(job, "looks"), "missing", "FIN", only_asyncio=True)
+        self.check_answer(run_in_task(in_turn, "finishes"), "missing", "REQ", only_asyncio=True)
+
+    def test_a_task_may_catch_a_failure_while_its_handler_runs(self) -> None:
+        async def catching(client: Any, topic: str) -> None:
+            with contextlib.suppress(pestle.NotStored):
+                await with_wait_for(client, topic)
+
+        self.check_answer(run_in_task(catching, "works on"), "missing", "FIN", only_asyncio=True)
+
+    def test_a_worker_holds_the_answer_only_for_a_while(self) -> None:
+        async def test(publishes: int, least: float, most: float, api: Api, model: Model, client: Any) -> None:
+            async def work() -> None:
+                for _ in range(publishes):
+                    await client.publish("t", "x")
+                    await asyncio.sleep(0.1)
+                await asyncio.Event().wait()
+
+            (delivery,) = await client.channel("t", "c").fetch()
+            start = api.clock.now
+            async with delivery:
+                worker = asyncio.create_task(work())
+            worker.cancel()
+            self.assertEqual(client.stats().finished, 1)
+            self.assertTrue(least <= api.clock.now - start <= most, api.clock.now - start)
+
+        for case in ((0, 0, 0), (1, 4.9, 6), (1000, 4.9, 6)):
+            self.check(partial(test, *case), case, only_asyncio=True)
 
     def test_false_is_a_retry(self) -> None:
         async def returns_false(*_: object) -> bool:
