@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"pestle/internal/textfile"
 )
 
 // Finder collects the secrets in the configuration of programs, which may print them. Its zero
@@ -37,6 +39,21 @@ func (f *Finder) Add(secrets ...Known) {
 
 // AddFile adds the content of a file that holds nothing but a secret.
 func (f *Finder) AddFile(content string) {
+	f.addFile(content)
+	f.searchDecoded(content, (*Finder).addFile)
+}
+
+// searchDecoded repeats a search in the text of a file that is not plain UTF-8 with LF. The digests
+// of stored subjects rest on the search of its bytes, so ForDigest ignores what this one finds.
+func (f *Finder) searchDecoded(content string, search func(*Finder, string)) {
+	if text := string(textfile.Decode([]byte(content))); text != content {
+		var decoded Finder
+		search(&decoded, text)
+		f.Add(decoded.known...)
+	}
+}
+
+func (f *Finder) addFile(content string) {
 	f.Add(Known{Value: strings.TrimSpace(content)})
 	f.stable = append(f.stable, strings.Split(strings.TrimSpace(content), "\n")...)
 }
@@ -69,8 +86,13 @@ func (f *Finder) SearchCommand(words []string) {
 	}
 }
 
-// SearchFile searches the text of a configuration file or an env file.
-func (f *Finder) SearchFile(text string) {
+// SearchFile searches the content of a configuration file or an env file.
+func (f *Finder) SearchFile(content string) {
+	f.searchFile(content)
+	f.searchDecoded(content, (*Finder).searchFile)
+}
+
+func (f *Finder) searchFile(text string) {
 	for _, value := range f.searchStable(comment.ReplaceAllString(text, "")) {
 		if !plainValue.MatchString(value) {
 			f.Add(Known{Value: value})

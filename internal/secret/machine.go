@@ -80,10 +80,12 @@ func (f *Finder) SearchEnvFiles(dir string) {
 	text := ""
 	for _, entry := range entries {
 		if strings.Contains(entry.Name(), ".env") && entry.Type().IsRegular() {
-			text += string(readSmall(filepath.Join(dir, entry.Name()))) + "\n"
+			content := string(readSmall(filepath.Join(dir, entry.Name())))
+			f.searchDecoded(content, (*Finder).searchFile)
+			text += content + "\n"
 		}
 	}
-	f.SearchFile(text)
+	f.searchFile(text)
 }
 
 func readSmall(path string) []byte {

@@ -32,6 +32,7 @@ import (
 	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/internal/secret"
+	"pestle/internal/textfile"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/evidence"
@@ -254,7 +255,7 @@ func (p *packer) addRunFiles(Options) error {
 				return err
 			}
 			if len(data) > 0 {
-				p.add(path.Join("config", name), []byte(p.redactor.Text(string(data))))
+				p.add(path.Join("config", name), []byte(p.redactor.Text(string(textfile.Decode(data)))))
 			}
 		}
 	}
@@ -269,8 +270,9 @@ func (p *packer) addScenario(o Options) error {
 	switch {
 	case err == nil:
 		p.scenario = name
-		scenarios.SearchSetting(&p.redactor.Finder, "", string(source)) // --set may have overridden a secret, which the plan then lacks
-		p.add(scenarioName, []byte(p.redactor.Text(string(source))))
+		text := string(textfile.Decode(source))
+		scenarios.SearchSetting(&p.redactor.Finder, "", text) // --set may have overridden a secret, which the plan then lacks
+		p.add(scenarioName, []byte(p.redactor.Text(text)))
 	case o.Scenario != "":
 		return fmt.Errorf("--scenario %s: %w", o.Scenario, err)
 	case p.finding.Run.Shrunk:

@@ -1,0 +1,63 @@
+package pack
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"pestle/internal/textfile/texttest"
+	"pestle/scenarios"
+)
+
+const service = `name: shop
+target: {kind: pestle}
+application:
+  command: [python3, app.py, "{addresses}", zq2-positional]
+  env: {DB_PASSWORD: zq1-scenario}
+  effects: {command: [cat, "{data}/ids"]}
+workload: {topic: orders}
+faults: []
+`
+
+// packerOfService returns a packer for an empty run of the scenario above.
+func packerOfService(t *testing.T) *packer {
+	t.Helper()
+	dir := t.TempDir()
+	s, err := scenarios.Parse(filepath.Join(dir, scenarioName), []byte(service), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := &packer{files: map[string][]byte{}}
+	p.finding.Dir, p.finding.Run.World, p.finding.Run.Seed = dir, scenarios.WorldProcess, 1
+	if p.finding.Plan, err = scenarios.Expand(s.In(scenarios.WorldProcess), 1); err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+func (p *packer) writeToRun(t *testing.T, name, content string) string {
+	t.Helper()
+	file := filepath.Join(p.finding.Dir, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(content), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+func TestFilesAreRedactedInEveryEncoding(t *testing.T) {
+	for form, content := range texttest.Forms(service) {
+		p := packerOfService(t)
+		o := Options{Scenario: p.writeToRun(t, scenarioName, content)}
+		p.writeToRun(t, "broker.conf", texttest.Forms("password = zq3-config\n")[form])
+		if err := errors.Join(p.addRunFiles(o), p.addScenario(o)); err != nil {
+			t.Fatalf("%s: %v", form, err)
+		}
+		for name, want := range map[string]string{scenarioName: "{DB_PASSWORD: REDACTED}", "config/broker.conf": "password = REDACTED"} {
+			if got := string(p.files[name]); !strings.Contains(got, want) {
+				t.Errorf("%s: %s is %q", form, name, got)
+			}
+		}
+	}
+}
