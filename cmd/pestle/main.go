@@ -48,6 +48,7 @@ faults, and checks every message. It includes a replicated broker of its own.`,
 		campaignCommand(), campaignWorkerCommand(), shrinkWorkerCommand(), mergeCommand(), mergeAndGateCommand(), gateCommand(), historyCommand(), serveCommand(),
 		workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), chaosBrokerCommand(), hogCommand(), vmGuestCommand(), inContainerCommand(), payDebtsCommand(),
 		doctorCommand(), downCommand(), benchCommand(), exploreCommand(), exploreWorkerCommand(), selftestCommand(), systemsCommand(), linuxOnly(trackRecordCommand()), versionCommand())
+	cli.StopOnHangup(root.Commands()...)
 	root.AddCommand(command.Commands(brokerMachine())...)
 	command.AddNeeds(root)
 	addVersionFlag(root)

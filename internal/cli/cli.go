@@ -7,9 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -46,11 +43,7 @@ func Failure(err error) error { return &ExitError{Code: ExitHarness, Err: err} }
 
 // Main runs the command and exits the process with its exit code.
 func Main(root *cobra.Command, args []string) {
-	// The first Ctrl-C starts a graceful shutdown; the second exits immediately. Signals that arrive
-	// together count as one, because timeout(1) sends its signal to the process and then to its group.
-	const together = 100 * time.Millisecond
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, func() { time.AfterFunc(together, stop) })
+	ctx := untilSignal(root, args)
 	os.Exit(Execute(ctx, root, args))
 }
 
