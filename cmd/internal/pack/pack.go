@@ -102,6 +102,7 @@ type packer struct {
 	scenario  string   // the scenario's name on this machine; "" if it was not found
 	name      string   // of the directory in the archive
 	redactor  secret.Redactor
+	sealed    scenarios.Plan    // the run's plan without its secrets
 	files     map[string][]byte // by path in that directory
 	size      int
 	contents  []vm.Content // the files of Result.Image
@@ -211,9 +212,8 @@ func (p *packer) addPlan(Options) error {
 	if data == nil {
 		return err
 	}
-	sealed := p.finding.Plan.Sealed()
-	if !bytes.Equal(sealed.Canonical(), p.finding.Plan.Canonical()) {
-		data = sealed.Canonical()
+	if !bytes.Equal(p.sealed.Canonical(), p.finding.Plan.Canonical()) {
+		data = p.sealed.Canonical()
 		p.planRedacted = true
 	}
 	p.add(rundir.PlanName, data)

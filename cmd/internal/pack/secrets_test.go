@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,6 +58,27 @@ func TestFilesAreRedactedInEveryEncoding(t *testing.T) {
 		for name, want := range map[string]string{scenarioName: "{DB_PASSWORD: REDACTED}", "config/broker.conf": "password = REDACTED"} {
 			if got := string(p.files[name]); !strings.Contains(got, want) {
 				t.Errorf("%s: %s is %q", form, name, got)
+			}
+		}
+	}
+}
+
+func TestWhatTheLogsOfAnOldRunMarkIsHiddenEverywhere(t *testing.T) {
+	for version, isOld := range map[string]bool{"0.9.0-dev": true, "": true, "0.10.0-dev": false, "1.0.0": false} {
+		p := packerOfService(t)
+		p.finding.Run.Environment.Pestle = version
+		p.writeToRun(t, "plan.json", string(p.finding.Plan.Canonical()))
+		p.writeToRun(t, "logs/application-1.log", "PAY_TOKEN=zq4-inherited password=zq2-positional\n")
+		p.writeToRun(t, "history/harness.ndjson", `{"text":"paid with zq4-inherited"}`+"\n")
+		if err := errors.Join(p.learnSecrets(Options{}), p.addPlan(Options{}), p.addHistory(Options{})); err != nil {
+			t.Fatal(err)
+		}
+		if warned := slices.Contains(p.Warnings, unknownSecrets); warned != isOld {
+			t.Errorf("version %q has the warnings %q", version, p.Warnings)
+		}
+		for _, name := range []string{"plan.json", "history/harness.ndjson"} {
+			if got := string(p.files[name]); got == "" || isOld && strings.Contains(got, "zq") {
+				t.Errorf("version %q: %s is %q", version, name, got)
 			}
 		}
 	}
