@@ -21,7 +21,7 @@ var (
 	// scriptFlag matches the flag with which a shell takes a whole command line as one word.
 	scriptFlag = regexp.MustCompile(`^-[a-z]*c$`)
 	// authorization matches a variable or a header with credentials, which may follow their scheme.
-	authorization = regexp.MustCompile(`(?i)^[\w-]*authorization(?:_header)?=(?:\w+ )?(\S+)$`)
+	authorization = regexp.MustCompile(`(?i)^[\w-]*(?:authorization(?:_header)?=(?:\w+ )?|auth[_-]?header=\w+ )(\S+)$`)
 )
 
 // Known returns the secrets that f has found.
@@ -63,10 +63,23 @@ func (f *Finder) SearchVariable(name, value string) {
 	f.searchStableVariable(name, value)
 	if isVariable(name, value) {
 		f.Add(Known{Before: name, Value: value})
+		f.addItems(name, value)
 	} else if login := authorization.FindStringSubmatch(name + "=" + value); login != nil {
 		f.addUnlessPlain(Known{Value: login[1]})
 	}
 	f.SearchText(value)
+}
+
+// addItems adds each secret of a list such as API_TOKENS, because a program uses one at a time.
+func (f *Finder) addItems(name, list string) {
+	if !listName.MatchString(name) {
+		return
+	}
+	for _, item := range strings.Fields(strings.ReplaceAll(list, ",", " ")) {
+		if item != list && looksGenerated(item) {
+			f.Add(Known{Value: item})
+		}
+	}
 }
 
 // SearchCommand searches the words of command lines.

@@ -27,6 +27,7 @@ type Known struct {
 type Hider struct {
 	distinctive []string        // in each spelling
 	escaped     []escapedSecret // the distinctive ones that have punctuation
+	tokens      []string        // the distinctive ones whose start is hidden too
 	unusual     []string        // in each spelling
 	ordinary    []string        // in each spelling
 	marked      []markedSecret
@@ -43,6 +44,7 @@ const (
 	minDistinctive = 6  // a shorter secret, or start of one, occurs in other text by chance
 	minUnusual     = 8  // a shorter word is often part of a longer one
 	minPhrase      = 16 // a shorter phrase of plain words may be one of Pestle's own
+	minPrefix      = 16 // a shorter start of a token may name only its kind, as sk_live_ does
 
 	// commonWords has the default passwords of servers, and the words by which Pestle reads a log.
 	commonWords = "the and not for ack fin true false none null required password secret token admin guest root test user postgres mysql redis rabbitmq " +
@@ -94,6 +96,7 @@ func (h *Hider) add(value, public string) {
 	case IsDistinctive(value):
 		if !strings.Contains(public, value) && !slices.Contains(h.distinctive, value) {
 			h.addDistinctive(value)
+			h.addToken(value, public)
 		}
 	case len(value) >= minUnusual && !partOfID.MatchString(value+"-") && !strings.Contains(public, value):
 		h.unusual = slices.Concat(h.unusual, spellings(value), inBase64(value))
@@ -106,6 +109,16 @@ func (h *Hider) addDistinctive(value string) {
 	h.distinctive = slices.Concat(h.distinctive, spellings(value), inBase64(value))
 	if e, needed := newEscapedSecret(value); needed {
 		h.escaped = append(h.escaped, e)
+	}
+}
+
+// addToken makes h hide a long start of a generated secret, which programs log to identify it.
+func (h *Hider) addToken(value, public string) {
+	if len(value) <= minPrefix || !looksGenerated(value) {
+		return
+	}
+	if start := value[:minPrefix]; looksGenerated(start) && !strings.Contains(public, start) {
+		h.tokens = append(h.tokens, value)
 	}
 }
 
@@ -160,7 +173,7 @@ type span struct{ start, end int }
 
 // find returns the places of all secrets, in order. joins says which bytes continue a word.
 func (h *Hider) find(text string, joins func(byte) bool) []span {
-	found := append(h.findDistinctive(text), h.findMarked(text)...)
+	found := slices.Concat(h.findDistinctive(text), h.findMarked(text), h.findPrefixes(text))
 	for _, word := range h.unusual {
 		found = append(found, occurrences(text, word, joinsNothing)...)
 	}
@@ -168,6 +181,18 @@ func (h *Hider) find(text string, joins func(byte) bool) []span {
 		found = append(found, occurrences(text, word, joins)...)
 	}
 	return merged(found)
+}
+
+func (h *Hider) findPrefixes(text string) (found []span) {
+	for _, token := range h.tokens {
+		for _, s := range occurrences(text, token[:minPrefix], joinsNothing) {
+			for s.end < min(len(text), s.start+len(token)) && text[s.end] == token[s.end-s.start] {
+				s.end++
+			}
+			found = append(found, s)
+		}
+	}
+	return found
 }
 
 func (h *Hider) findMarked(text string) (found []span) {

@@ -190,3 +190,24 @@ func TestTheEnvironmentsLocationsAreNoSecrets(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestALongStartOfATokenIsHidden(t *testing.T) {
+	const token = "Zq70aaaabbbbccccddddeeeeffff0123"
+	h := NewHider([]Known{{Value: token}, {Value: "postgres://shop1:zq9@db/shop"}, {Value: "orders-of-the-shop-Zq9"}}, "")
+	for text, want := range map[string]string{
+		"with " + token[:20] + "... failed": "with REDACTED... failed",
+		token[:minPrefix]:                   Hidden,
+		token[:minPrefix-1] + " ":           token[:minPrefix-1] + " ",
+		"postgres://shop1: ":                "postgres://shop1: ",
+		"orders-of-the-shop ":               "orders-of-the-shop ",
+	} {
+		var written strings.Builder
+		w := h.Writer(&written)
+		for i := range len(text) {
+			_, _ = w.Write([]byte{text[i]}) // a Builder takes everything
+		}
+		if err := w.Flush(); err != nil || written.String() != want || h.Quoted(text) != want {
+			t.Errorf("%q became %q, and byte by byte %q, %v", text, h.Quoted(text), written.String(), err)
+		}
+	}
+}

@@ -11,17 +11,23 @@ import (
 var markers = []struct {
 	pattern *regexp.Regexp
 	marks   func(name, line string) bool
+	mayMark func(name string) bool // whether it marks a value that looks generated; may be nil
 }{
 	{regexp.MustCompile(`([\w.-]+)\\?["']?[ \t]*=[ \t]*`), func(name, line string) bool {
 		isJAASUser := strings.HasPrefix(name, "user_") && strings.Contains(line, "Module")
 		return isName(name) || isJAASUser
-	}},
+	}, isDoubtfulName},
 	{regexp.MustCompile(`([\w.-]+)\\?["']?[ \t]*:[ \t]*`), func(name, _ string) bool {
 		return isName(name) && !proseWord.MatchString(name)
-	}},
-	{regexp.MustCompile(`\B--?([\w.-]+)["']?,?[ \t]+`), func(name, _ string) bool { return isName(name) }},
-	{regexp.MustCompile(`(?i)(^[ \t]*(?:requirepass|masterauth)["']?,?|\bbearer|authorization["']?[=:][ \t]*["']?basic)[ \t]+`), func(_, _ string) bool { return true }},
+	}, isDoubtfulName},
+	{regexp.MustCompile(`\B--?([\w.-]+)["']?,?[ \t]+`), func(name, _ string) bool { return isName(name) }, isDoubtfulName},
+	{regexp.MustCompile(`(?i)(^[ \t]*(?:requirepass|masterauth)["']?,?|\bbearer|authorization["']?[=:][ \t]*["']?basic)[ \t]+`), func(_, _ string) bool { return true }, nil},
+	{regexp.MustCompile(`(?i)((?:authorization|auth[_-]?header)["']?[=:][ \t]*["']?(?:basic|token|apikey))[ \t]+`), marksNothing, anyName},
+	{regexp.MustCompile(`(?i)(?:[?&]|&amp;|\\u0026)(key|sig|(?:[\w-]+[_-])?signature)=`), marksNothing, anyName}, // in the query of a URL
 }
+
+func marksNothing(_, _ string) bool { return false }
+func anyName(string) bool           { return true }
 
 var (
 	// proseWord matches the names that, before a colon, more often start a message or a section.
@@ -38,16 +44,20 @@ func hideMarked(line string, found func(Known)) string {
 		var out strings.Builder
 		done := 0
 		for _, at := range marker.pattern.FindAllStringSubmatchIndex(line, -1) {
-			start := at[1]
-			if start < done || !marker.marks(line[at[2]:at[3]], line) {
+			start, name := at[1], line[at[2]:at[3]]
+			isCertain := marker.marks(name, line)
+			if start < done || !isCertain && (marker.mayMark == nil || !marker.mayMark(name)) {
 				continue
 			}
 			value, quote := valueAt(line[start:])
 			secret := strings.Trim(value, `\"'`)
+			if !isCertain && !looksGenerated(secret) {
+				continue
+			}
 			if plainValue.MatchString(secret) || HasReference(secret) || syntax.MatchString(value) {
 				continue
 			}
-			found(Known{Before: line[at[2]:at[3]], Value: secret})
+			found(Known{Before: name, Value: secret})
 			out.WriteString(line[done:start] + quote + Hidden + quote)
 			done = start + len(value)
 		}

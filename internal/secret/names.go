@@ -17,10 +17,15 @@ var (
 var (
 	furtherSecretName = regexp.MustCompile(`(?i)(^|_)(PW|PSK|PEPPER|PASSCODE|SECRETS|JAAS_CONFIG|CREDS|JWT)$|_KEY(_BASE)?$|` +
 		`(ACCESS|SECRET|PRIVATE|ENCRYPTION|SIGNING|MASTER)KEY$|(ENCRYPTION|SIGNING|PRIVATE|API)_KEYS$|(_PW|_PASS|_PWD|_KEY)_?\d+$|` +
-		`_(PW|PASS|PWD)_|(ENCRYPTION|SIGNING|PRIVATE|MASTER)_?KEY_|DBPW$`)
+		`_(PW|PASS|PWD)_|(ENCRYPTION|SIGNING|PRIVATE|MASTER)_?KEY_|DBPW$|` +
+		`(PASS(WORD|WD|PHRASE)|SECRET|TOKEN|APIKEY)_?\d+$|(API|ACCESS|AUTH|BEARER|REFRESH)_?TOKENS$`)
 	furtherPlainName = regexp.MustCompile(`(?i)(^|_)(IDEMPOTENCY|IDEMPOTENT|DEDUP|DEDUPE|DEDUPLICATION|MESSAGE|RECORD|ORDER|ORDERING|SORT|SHARD|SHARDING|` +
 		`GROUP|CORRELATION|CACHE|LOCK|LIST|SET|OBJECT|FOREIGN|PUBLIC|BY|PER)_?KEY$|(^|_)BYPASS$|` +
 		`_(ENV|HEADER|ENDPOINT|URI|ISSUER|AUDIENCE|ALGORITHM|MODE|PREFIX|SIZE|COUNT|LIMIT|TIMEOUT|INTERVAL|EXPIRY|SECONDS|MS)$`)
+	// doubtfulName matches the names that as often hold a count, a pattern or the name of a header.
+	doubtfulName = regexp.MustCompile(`(?i)(^|_)(TOKENS|AUTH_?HEADER)$|_PAT$`)
+	// listName matches the names that may hold several secrets.
+	listName = regexp.MustCompile(`(?i)(TOKEN|KEY|SECRET|PASSWORD)S$`)
 
 	wordBoundary = regexp.MustCompile(`([a-z0-9])([A-Z])|[.-]`)
 )
@@ -37,12 +42,29 @@ func isName(name string) bool {
 	return secretName.MatchString(name) || furtherSecretName.MatchString(words)
 }
 
+// isDoubtfulName reports whether a name marks only a value that looks generated.
+func isDoubtfulName(name string) bool {
+	return doubtfulName.MatchString(wordBoundary.ReplaceAllString(name, "${1}_${2}"))
+}
+
+var (
+	tokenLetters = regexp.MustCompile(`^\w[\w+/=%.,~-]{7,}$`)
+	// mixedLetters matches a digit beside a letter, or a capital inside a word.
+	mixedLetters = regexp.MustCompile(`[A-Za-z]\d|\d[A-Za-z]|[a-z][A-Z]`)
+)
+
+// looksGenerated reports whether a value has the form of a token, and not of a number or a phrase.
+func looksGenerated(value string) bool {
+	return tokenLetters.MatchString(value) && mixedLetters.MatchString(value)
+}
+
 // plainValue matches a switch, a variable, a placeholder of a scenario, or the path of a key file.
 var plainValue = regexp.MustCompile(`^(|(?i:true|false|yes|no|on|off|none)|\$\{\w+\}|\$[A-Z][A-Z_]*|\{[a-z_.-]+\}|[\w{}.-]*/[\w{}./-]+\.(key|pem)|` + Hidden + `)$`)
 
 // isVariable reports whether a variable's name marks its value as a secret.
 func isVariable(name, value string) bool {
-	return isName(name) && !plainValue.MatchString(value) && !HasReference(value)
+	isMarked := isName(name) || looksGenerated(value) && isDoubtfulName(name)
+	return isMarked && !plainValue.MatchString(value) && !HasReference(value)
 }
 
 // method matches a setting that chooses a method of authentication, such as "--auth=trust".

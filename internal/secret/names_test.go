@@ -11,11 +11,12 @@ const secretNames = `password DB_PASSWORD DB_PASSWORDS passwd PASSPHRASE require
 	REDIS_AUTH x.auth secret CLIENT_SECRET token GIT_TOKEN_RO ERLANG_COOKIE credential CREDENTIALS api_key apikey API-KEY accessKey
 	secret.key PRIVATEKEY sasl.jaas.config DB_PW HASH_SALT STRIPE_KEY SECRET_KEY_BASE ENCRYPTION_KEY PASSWORD_ADMIN API_KEY_RO
 	PW dbPw db.pw encryptionKey encryption-key secretKeyBase SIGNINGKEY DB_PW2 ENCRYPTION_KEY_2 ENCRYPTION_KEYS WIFI_PSK AWS_SECRET_ACCESS_KEY
-	DB_PW_PROD DB_PASS_RO DBPW ENCRYPTION_KEY_OLD ENCRYPTION_KEY_V2 ENCRYPTION_KEY_BASE64`
+	DB_PW_PROD DB_PASS_RO DBPW ENCRYPTION_KEY_OLD ENCRYPTION_KEY_V2 ENCRYPTION_KEY_BASE64
+	DB_PASSWORD2 PASSWORD1 API_TOKEN2 clientSecret2 API_TOKENS accessTokens`
 
 const plainNames = `ROUTING_KEY routing_key routingKey PARTITION_KEY BINDING_KEY STREAM_KEY QUEUE_KEY IDEMPOTENCY_KEY Idempotency-Key
 	DEDUP_KEY MESSAGE_KEY SORT_KEY CACHE_KEY PUBLIC_KEY order_by_key key KEY_PREFIX MONKEY PASSWORD_FILE token-file password_env
-	SECRET_NAME TOKEN_TTL TOKEN_TIMEOUT TOKEN_URL auth_timeout PASSWORD_LENGTH CACHE_BYPASS AUTHOR`
+	SECRET_NAME TOKEN_TTL TOKEN_TIMEOUT TOKEN_URL auth_timeout PASSWORD_LENGTH CACHE_BYPASS AUTHOR MAX_TOKENS FILE_PAT AUTH_HEADER PASS2`
 
 // forms returns a variable as users and programs write it.
 func forms(name, value string) []string {
@@ -44,7 +45,9 @@ func TestEveryUseKnowsEverySecretName(t *testing.T) {
 }
 
 func TestWhatAReplayNeedsIsKept(t *testing.T) {
-	variables := [][2]string{{"REQUIRE_AUTH", "true"}, {"API_TOKEN", "${API_TOKEN}"}, {"REQUEST_KEY", "{id}"}, {"TLS_KEY", "certs/a.key"}}
+	variables := [][2]string{{"REQUIRE_AUTH", "true"}, {"API_TOKEN", "${API_TOKEN}"}, {"REQUEST_KEY", "{id}"}, {"TLS_KEY", "certs/a.key"},
+		{"MAX_TOKENS", "4096"}, {"MAX_TOKENS", "100000000"}, {"AUTH_HEADER", "X-Api-Key"}, {"LOG_PAT", "*.log.2026a"},
+		{"LOOKUP", "http://db/get?key=order-12345&sig=none"}, {"LOOKUP", "http://db/get?key={key}"}}
 	for name := range strings.FieldsSeq(plainNames) {
 		variables = append(variables, [2]string{name, "created"})
 	}
@@ -132,6 +135,48 @@ func TestAMethodOfAuthenticationIsNoSecret(t *testing.T) {
 		f.SearchCommand([]string{"initdb", "--auth", value})
 		if got := min(len(f.Known()), 1); got != want {
 			t.Errorf("--auth %s has the secrets %v", value, f.Known())
+		}
+	}
+}
+
+func TestAGeneratedValueNeedsLessOfAMark(t *testing.T) {
+	const value = "Zq9made0up"
+	for _, setting := range []string{
+		"GITHUB_PAT=@", "SLACK_TOKENS=@", "AUTH_HEADER=@", "AUTH_HEADER=Token @", "H=Authorization: Token @",
+		"U=https://a.test/c?sv=2020&sig=@", "U=https://a.test/o?X-Amz-Signature=@&b=1", "U=https://a.test/api?key=@",
+	} {
+		text := strings.Replace(setting, "@", value, 1)
+		if got := new(Redactor).Text(text); got != strings.Replace(setting, "@", Hidden, 1) {
+			t.Errorf("%s became %s", text, got)
+		}
+		var f Finder
+		name, content, _ := strings.Cut(text, "=")
+		f.SearchVariable(name, content)
+		if NewHider(f.Known(), "").Quoted(value) != Hidden {
+			t.Errorf("a Finder misses %s", text)
+		}
+	}
+}
+
+func TestEachSecretOfAListIsLearned(t *testing.T) {
+	var f Finder
+	f.SearchVariable("API_TOKENS", "Zq1first9,Zq2second9, Zq3third9")
+	if got := NewHider(f.Known(), "").Quoted("Zq2second9 Zq3third9"); got != Hidden+" "+Hidden {
+		t.Error(got)
+	}
+}
+
+func TestOnlyARealPlaceholderKeepsASecretInThePlan(t *testing.T) {
+	for word, want := range map[string]string{
+		"--password=Zq9{ab}0up":             "--password=__secret_PASSWORD__",
+		"db://me:Zq9{ab}0up@{address}/shop": "db://me:__secret_COMMAND_SECRET__@{address}/shop",
+		"--token=of-{id}":                   "--token=of-{id}",
+		"--token={db.dir}/token":            "--token={db.dir}/token",
+	} {
+		var f Finder
+		f.SearchCommand([]string{"tool", word})
+		if got := NewSealer(f.Known(), "").Seal(Place{Field: "command", InList: true}, word); got != want {
+			t.Errorf("%s became %s", word, got)
 		}
 	}
 }

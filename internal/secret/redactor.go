@@ -8,7 +8,7 @@ import (
 
 var (
 	// mayHoldSecret lists parts of all the patterns, to skip most lines quickly.
-	mayHoldSecret = strings.Fields("pass pw psk auth secret token cookie cred jwt key salt pepper jaas user_ bearer :// " + TokenPrefix)
+	mayHoldSecret = strings.Fields("pass pw psk auth secret token cookie cred jwt key salt pepper jaas user_ bearer _pat -pat .pat sig= signature= :// " + TokenPrefix)
 
 	// urlToken matches a lone name in a URL, if it is long or if the scheme makes it a token.
 	urlToken   = regexp.MustCompile(`\b((?:nats|tls|wss?|https?|rediss?)://)([^\s/@:"]+)@|(://)(\w{12,})@`)

@@ -16,9 +16,15 @@ const referenceStart = "__secret_"
 var (
 	reference = regexp.MustCompile(referenceStart + `[A-Za-z0-9]+(_[A-Za-z0-9]+)*__`)
 	notInName = regexp.MustCompile(`[^A-Za-z0-9]+`)
-	// placeholder matches what a run fills in, such as {id}.
-	placeholder = regexp.MustCompile(`\{[a-z_.:-]+\}|\$\{\w+\}`)
+	// braces matches what has the form of a placeholder.
+	braces = regexp.MustCompile(`\{[a-z_.:-]+\}|\$\{\w+\}`)
+	// placeholder matches what a run or a shell fills in, such as {id}, {db.port} or ${HOME}. Other
+	// words in braces may be part of a password.
+	placeholder = regexp.MustCompile(`\{(` + strings.Join(strings.Fields(placeholderNames), "|") + `|[a-z][\w-]*\.[\w.-]+)\}|\$\{\w+\}`)
 )
+
+const placeholderNames = `address addresses channel data data_dir dir files here host http http_port id instance key listen messages
+	name new_id node nodes number peer peer_port peers pestle pid port release role run_dir topic url`
 
 // HasReference reports whether text refers to a secret by its name.
 func HasReference(text string) bool { return strings.Contains(text, referenceStart) }
@@ -60,7 +66,9 @@ type Sealer struct {
 func NewSealer(secrets []Known, public string) *Sealer {
 	// A placeholder stays in the plan, whose checks look for it.
 	secrets = slices.DeleteFunc(slices.Clone(secrets), func(k Known) bool { return placeholder.MatchString(k.Value) })
-	return &Sealer{Values: map[string]string{}, secrets: secrets, hider: NewHider(secrets, public)}
+	hider := NewHider(secrets, public)
+	hider.tokens = nil // a setting that only starts like a secret is another value
+	return &Sealer{Values: map[string]string{}, secrets: secrets, hider: hider}
 }
 
 // Reserve keeps the names to which text refers from being given to other values.
@@ -76,7 +84,7 @@ func (s *Sealer) Seal(at Place, text string) string {
 			found = append(found, span{place.start - len(mark), place.end - len(mark)})
 		}
 	}
-	hasSecret := len(found) > 0 && !placeholder.MatchString(text) && !HasReference(text)
+	hasSecret := len(found) > 0 && !braces.MatchString(replace(text, found, hidden)) && !HasReference(text)
 	if at.Field == "env" && at.Key != "" && (hasSecret || isVariable(at.Key, text)) {
 		return s.refer(at.Key, text)
 	}
