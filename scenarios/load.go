@@ -167,6 +167,14 @@ func Parse(file string, source []byte, settings []string) (Scenario, error) {
 // ParseWithSystem is like Parse, but uses the given description instead of reading the file
 // that target.file names. With nil it reads that file.
 func ParseWithSystem(file string, source []byte, settings []string, system *target.Description) (Scenario, error) {
+	s, err := parseWithSettings(file, source, settings, system)
+	if err != nil { // it may quote a value
+		return s, hiderOfSettings(settings...).Error(err)
+	}
+	return s, nil
+}
+
+func parseWithSettings(file string, source []byte, settings []string, system *target.Description) (Scenario, error) {
 	root, err := form.Parse(source, form.In(file))
 	if err != nil {
 		return Scenario{}, err
@@ -341,10 +349,32 @@ func set(root *form.Node, setting string) error {
 	return form.Override(root, path, value)
 }
 
-// displaySetting formats a setting for an error message: on one line, and truncated if
-// long.
+// hiderOfSettings returns what hides the secrets of --set arguments, however they are mistyped.
+func hiderOfSettings(settings ...string) *secret.Hider {
+	var finder secret.Finder
+	for _, setting := range settings {
+		path, value := setting, ""
+		if end := strings.IndexAny(setting, "=: "); end >= 0 {
+			path, value = setting[:end], strings.TrimSpace(setting[end+1:])
+		}
+		key := path[strings.LastIndex(path, ".")+1:]
+		if key == "auth" { // a section, whose keys name files and variables
+			key = ""
+		}
+		// YAML may take a secret for a tag, or for a mapping whose first key an error quotes.
+		firstKey, _, _ := strings.Cut(value, ": ")
+		finder.SearchVariable(key, value)
+		finder.SearchVariable(key, firstKey)
+		SearchSetting(&finder, key, value)
+	}
+	return secret.NewHider(finder.Known(), "")
+}
+
+// displaySetting formats a setting for an error message: without its secrets, on one line, and
+// truncated if long.
 func displaySetting(setting string) string {
 	const most = 200
+	setting = hiderOfSettings(setting).Quoted(setting)
 	if utf8.RuneCountInString(setting) > most {
 		setting = fmt.Sprintf("%.*s…", most, setting)
 	}

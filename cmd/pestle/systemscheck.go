@@ -100,7 +100,7 @@ func targetToCheck(file string, set []string) (target.Target, error) {
 	}
 	for _, setting := range set {
 		if path, _, _ := strings.Cut(setting, "="); path != "target.nodes" && path != "target.flags" && !strings.HasPrefix(path, "target.settings") {
-			return target.Target{}, fmt.Errorf("--set %q: a check accepts only target.nodes=N, target.flags=[…] and target.settings.NAME=VALUE", setting)
+			return target.Target{}, fmt.Errorf("--set %q: a check accepts only target.nodes=N, target.flags=[…] and target.settings.NAME=VALUE", scenarios.SealSettings([]string{setting})[0])
 		}
 	}
 	s, err := scenarios.ParseWithSystem(file, []byte("{name: check, target: {file: system}, faults: []}"), set, system)
