@@ -187,11 +187,12 @@ export const removePolicy = (target) => ask({
 
 // isLimit reports whether a value of the retention setting differs from the default.
 export const isLimit = (value) => Boolean(value) && value !== "0s" && value !== "refuse";
+export const keepsUnfinished = (limits) => limits?.keep_unfinished ?? !(limits?.max_age || limits?.max_bytes);
 
 export const editRetention = (target, retention) => ask({
   title: `Retention of ${target.topic}`, confirm: "Save", danger: true,
   text: "Each limit applies to each partition, and an empty field sets no limit. Messages beyond the limits are discarded at once, which cannot be undone.",
-  fields: retentionFields.map((f) => ({ ...f, value: f.type === "checkbox" ? retention?.[f.name] ?? true : isLimit(retention?.[f.name]) ? retention[f.name] : "" })),
+  fields: retentionFields.map((f) => ({ ...f, value: f.type === "checkbox" ? keepsUnfinished(retention) : isLimit(retention?.[f.name]) ? retention[f.name] : "" })),
   async run(values) {
     const retains = /[1-9]/.test(values.max_age + values.max_bytes);
     const keep = { keep_unfinished: retains ? values.keep_unfinished : undefined };

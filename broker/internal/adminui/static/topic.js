@@ -63,7 +63,7 @@ function retention(view, target, { retention: limits, failure }) {
   return section("Limits of each partition", [
     action(view, limits ? "Edit limits" : "Set limits", () => actions.editRetention(target, limits)),
     limits && action(view, "Remove limits", () => actions.removeRetention(target), "danger"),
-  ], limits ? settingFacts(actions.retentionFields, { ...set, keep_unfinished: limits.keep_unfinished ?? true }) : empty("The topic has no limits. It keeps each message until every channel has finished it."));
+  ], limits ? settingFacts(actions.retentionFields, { ...set, keep_unfinished: actions.keepsUnfinished(limits) }) : empty("The topic has no limits. It keeps each message until every channel has finished it."));
 }
 
 function deduplication(view, target, inForce, { deduplication: setting, failure }) {
