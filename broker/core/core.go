@@ -24,10 +24,11 @@ type Core struct {
 	clients   *client.Clients
 
 	// The remaining fields are local to this node and do not survive a restart.
-	statsRequests []statsJob    // Statistics requests to answer after the current batch of events.
-	statsLater    step.Deadline // Set while statistics requests wait for the next step.
-	timerWork     state.Work    // Work that expired deadlines have done since the last Settle.
-	timersBehind  bool          // Deadlines that have passed may be waiting for the next step.
+	recoveredAccess uint64        // Index of the last change of the access rules that recovery found in the log, or 0.
+	statsRequests   []statsJob    // Statistics requests to answer after the current batch of events.
+	statsLater      step.Deadline // Set while statistics requests wait for the next step.
+	timerWork       state.Work    // Work that expired deadlines have done since the last Settle.
+	timersBehind    bool          // Deadlines that have passed may be waiting for the next step.
 
 	graceDeadline step.Deadline // Set while consumers may finish their messages before a graceful stop.
 	stopDeadline  step.Deadline // Limits how long a graceful stop waits.

@@ -334,6 +334,8 @@ func (r *Recovery) replayRecord(file uint64, stamp int64, record journal.Record,
 		return c.writer.ReadListing(file, record, nil)
 	case state.RecordPages:
 		return nil
+	case state.KindAccess:
+		c.recoveredAccess = record.Index
 	case state.RecordIdentity:
 		if c.peers.Identity, err = cluster.DecodeIdentity(record.Payload); err == nil && c.peers.Identity.Node != c.Config.Node && !r.anyNode {
 			r.foreign = true

@@ -38,18 +38,15 @@ func (a *clusterAccess) observe(c *core.Core) {
 	if a == nil {
 		return
 	}
+	if a.guard == nil {
+		a.observeUnguarded(c.MayHaveAccessRules())
+		return
+	}
 	rules, current := &c.Meta.Access, a.caughtUp && c.Quarantined() == ""
 	if a.loaded && rules.Revision == a.revision && current == a.current {
 		return
 	}
 	a.loaded, a.revision, a.current = true, rules.Revision, current
-	if a.guard == nil {
-		a.unguarded.Store(len(rules.List) > 0)
-		if len(rules.List) > 0 {
-			a.log.Error("refusing new clients", "reason", unguardedText)
-		}
-		return
-	}
 	var entries []*access.Entry
 	for _, r := range rules.List {
 		if e, err := entryOf(r); err != nil {
@@ -59,6 +56,16 @@ func (a *clusterAccess) observe(c *core.Core) {
 		}
 	}
 	a.guard.SetCluster(entries, current)
+}
+
+func (a *clusterAccess) observeUnguarded(hasRules bool) {
+	if hasRules == a.unguarded.Load() {
+		return
+	}
+	a.unguarded.Store(hasRules)
+	if hasRules {
+		a.log.Error("refusing new clients", "reason", unguardedText)
+	}
 }
 
 func storedRule(e *access.Entry) state.AccessRule {
