@@ -248,6 +248,9 @@ func TestQueueAfterALongStallIsNoOverload(t *testing.T) {
 	if refused := load.outcomes["REFUSED"]; refused > 0 {
 		t.Errorf("%d publishes are refused as busy", refused)
 	}
+	if strings.Contains(load.refusal, "no leader") {
+		t.Errorf("the node, which has led all the time, says %q", load.refusal)
+	}
 }
 
 func TestRefusalsStayTrueWhenTheLeaderDiesUnderOverload(t *testing.T) {
@@ -297,5 +300,23 @@ func TestAdministrativeRequestOvertakesQueuedPublishes(t *testing.T) {
 	}
 	if len(load.pending) == 0 {
 		t.Error("no publish is left, so the request had none to overtake")
+	}
+}
+
+// Commits that are more than a second apart shed nothing, so the publishes behind them time out.
+func TestTimeoutUnderALeaderIsRefusedAsBusy(t *testing.T) {
+	c := newSlowLinks(newCluster(t, 1, step.Config{FileSize: 16 << 20}), nil)
+	c.createChannel("t", "ch")
+	load := newOfferedLoad(c.nodes[c.topicLeader()], 64<<10, 1<<20)
+	advanceDisks := slowSyncs(c.rigs, 2500*step.Millisecond)
+	advanceAll := func() {
+		load.advance()
+		advanceDisks()
+	}
+	c.run(8*second, advanceAll)
+	clear(load.outcomes)
+	c.run(8*second, advanceAll)
+	if load.outcomes["REFUSED"] == 0 || load.outcomes["READ_ONLY_DEGRADED"] > 0 {
+		t.Errorf("the outcomes are %v, and the last refusal is %q", load.outcomes, load.refusal)
 	}
 }

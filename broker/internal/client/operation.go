@@ -158,7 +158,29 @@ func (op *operation) Expire(_ step.Time, fx *step.Effects) {
 		c.deny(op, codeBehind, "this node is catching up with the cluster; nothing was stored, so try another node", fx)
 		return
 	}
-	c.giveUp(op, "no leader was found in time", "a majority of the nodes did not confirm the write in time", fx)
+	if !c.withdrawEntry(op) {
+		op.Unknown("a majority of the nodes did not confirm the write in time"+unknownText, fx)
+		return
+	}
+	if busy, why := c.consensus.ExplainTimeout(c.groupsOf(op), fx); busy {
+		c.deny(op, codeRefused, why, fx)
+	} else {
+		c.denyReadOnly(op, why, fx)
+	}
+}
+
+// groupsOf returns the groups that an operation may be waiting for.
+func (c *operations) groupsOf(op *operation) []uint32 {
+	if !op.waitsForTopic() {
+		return []uint32{op.Entry.Group}
+	}
+	groups := []uint32{0} // the metadata
+	if t := c.Meta.ByName[op.topic]; t != nil {
+		for n := range t.Width() {
+			groups = append(groups, t.At(n).Group)
+		}
+	}
+	return groups
 }
 
 // waitsForCatchUp reports whether a publish is still queued because this node is behind its group.
@@ -170,16 +192,18 @@ func (c *operations) waitsForCatchUp(op *operation) bool {
 	return s.IsBehind() && s.Quorum.State != step.ReadOnly
 }
 
-// giveUp fails an operation that can wait no longer. It takes two error texts: the first
-// for an operation that certainly wrote nothing, and the second for one whose entry may
-// still be committed.
-func (c *operations) giveUp(op *operation, refused, unknown string, fx *step.Effects) {
-	if op.waitsForTopic() || c.consensus.Withdraw(op.Entry.Group, op) {
-		fx.Point(step.PointRefusedReadOnly)
-		c.deny(op, consensus.CodeReadOnly, refused+"; nothing was written, so try again", fx)
-		return
-	}
-	op.Unknown(unknown+"; the request may have been written, or may be written later", fx)
+// unknownText ends the error text of an operation whose entry may still be committed.
+const unknownText = "; the request may have been written, or may be written later"
+
+// withdrawEntry ends an operation's wait for its entry, and reports whether it has certainly written nothing.
+func (c *operations) withdrawEntry(op *operation) bool {
+	return op.waitsForTopic() || c.consensus.Withdraw(op.Entry.Group, op)
+}
+
+// denyReadOnly fails an operation that has written nothing, for lack of a quorum.
+func (c *operations) denyReadOnly(op *operation, why string, fx *step.Effects) {
+	fx.Point(step.PointRefusedReadOnly)
+	c.deny(op, consensus.CodeReadOnly, why+"; nothing was written, so try again", fx)
 }
 
 // waitsForTopic reports whether the operation's own entry has not been proposed yet.
@@ -225,7 +249,11 @@ func (op *operation) Unknown(why string, fx *step.Effects) {
 }
 
 func (op *operation) GiveUp(fx *step.Effects) {
-	op.core.giveUp(op, "this node is in quarantine", "this node is in quarantine and does not know the outcome", fx)
+	if op.core.withdrawEntry(op) {
+		op.core.denyReadOnly(op, "this node is in quarantine", fx)
+		return
+	}
+	op.Unknown("this node is in quarantine and does not know the outcome"+unknownText, fx)
 }
 
 // advance performs the next step of an operation, and reports whether the operation is done
@@ -391,7 +419,7 @@ func (c *operations) fail(op *operation, code, why string, fx *step.Effects) {
 		c.finish(op)
 		return
 	}
-	if op.created && (code == consensus.CodeReadOnly || code == codeDiskFull || code == codeExiting) { // these promise that nothing was written
+	if op.created && (code == consensus.CodeReadOnly || code == codeDiskFull || code == codeExiting || strings.HasSuffix(why, consensus.BusyText)) { // these promise that nothing was written
 		code, why = consensus.CodeQuorumLost, "the creation is stored, but not confirmed on every partition, so repeat it; opening a partition failed with "+code
 	}
 	c.countRefusal(op, code, fx)

@@ -25,6 +25,9 @@ func (c *Consensus) updateQuorum(_ step.Time, s *Replica, fx *step.Effects) {
 	for _, sign := range c.quorumSigns(s) {
 		s.Quorum.State = quorumAfter(s.Quorum.State, sign)
 	}
+	if s.Serving == 0 || s.Quorum.State == step.Electing || s.Quorum.State == step.ReadOnly {
+		s.shedding.leaderlessUntil = c.Now.Mono + RequestTimeout
+	}
 	if s.Quorum.State == before {
 		return
 	}

@@ -42,6 +42,8 @@ type shedding struct {
 	resumedAt  int64         // Time of the first such entry after a long stall.
 	busyUntil  int64
 	quietUntil int64 // Time before which no further warning is logged.
+
+	leaderlessUntil int64 // Time before which a request that times out may have waited for a leader.
 }
 
 // noteApplied records that this node applies an entry of the group.
@@ -110,6 +112,26 @@ func (c *Consensus) ShedsLate(to state.Placement, arrived int64, fx *step.Effect
 	}
 	c.noteBusy(s, waited, fx)
 	return true
+}
+
+// ExplainTimeout says why a request has waited RequestTimeout for some groups without being submitted. If
+// they had leaders and kept committing, it has waited for other work, and must be refused as busy.
+func (c *Consensus) ExplainTimeout(groups []uint32, fx *step.Effects) (busy bool, why string) {
+	var committing *Replica
+	for _, group := range groups {
+		s := c.Replica(group)
+		if s.Serving == 0 || c.Now.Mono < s.shedding.leaderlessUntil {
+			return false, "no leader was found in time"
+		}
+		if c.Now.Mono-s.shedding.appliedAt < longStall && c.Now.Mono-s.shedding.resumedAt >= longStall {
+			committing = s
+		}
+	}
+	if committing == nil {
+		return false, "the leader has committed nothing for seconds, because its nodes are too busy, or a disk or a link has stalled"
+	}
+	c.noteBusy(committing, RequestTimeout, fx)
+	return true, BusyText
 }
 
 func (c *Consensus) refuseAsBusy(s *Replica, p *proposal.Proposal, fx *step.Effects) {
