@@ -77,12 +77,14 @@ type Handler struct {
 
 	mu    sync.Mutex
 	hosts map[string]memory // by address
+
+	samples map[sampled]sample
 }
 
 // New returns a Handler for the configuration.
 func New(cfg Config) *Handler {
 	cfg.Timeout = cmp.Or(cfg.Timeout, defaultTimeout)
-	h := &Handler{cfg: cfg, base: strings.TrimSuffix("/"+strings.Trim(cfg.BasePath, "/"), "/"), hosts: map[string]memory{}}
+	h := &Handler{cfg: cfg, base: strings.TrimSuffix("/"+strings.Trim(cfg.BasePath, "/"), "/"), hosts: map[string]memory{}, samples: map[sampled]sample{}}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { serveFile(w, r, "index.html") })
 	mux.HandleFunc("GET /static/{file}", func(w http.ResponseWriter, r *http.Request) { serveFile(w, r, r.PathValue("file")) })

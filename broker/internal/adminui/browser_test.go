@@ -3,9 +3,11 @@ package adminui_test
 import (
 	"fmt"
 	"log"
+	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync"
 	"testing"
 
 	gonsq "github.com/nsqio/go-nsq"
@@ -28,7 +30,7 @@ func TestEveryActionInABrowser(t *testing.T) {
 	ui := "http://" + node.address() + "/admin/#/"
 	for _, part := range []func(*browser, *broker, string){
 		signInAndCreate, publishAndPeek, retentionAndReplay, deadLettersAndRedrive, rejectedMessage, pauseEmptyAndDelete, searchByKeyboard,
-		growthWindowAndTokens, readOnlyToken,
+		growthWindowAndTokens, namesThatExist, listsAndDialogsFollowChanges, formerDeadLetterTopic, readOnlyToken,
 	} {
 		part(b, node, ui)
 	}
@@ -37,6 +39,7 @@ func TestEveryActionInABrowser(t *testing.T) {
 			t.Errorf("no audit line names the visitor and %s", route)
 		}
 	}
+	troubledServer(b, node)
 	operateACluster(b, startCluster(t))
 }
 
@@ -258,7 +261,7 @@ func searchByKeyboard(b *browser, _ *broker, _ string) {
 	b.click("header", "Unfreeze")
 }
 
-func readOnlyToken(b *browser, node *broker, ui string) {
+func readOnlyToken(b *browser, _ *broker, ui string) {
 	b.click("header", "Sign out")
 	b.fill("token", readerToken)
 	b.click("main", "Sign in")
@@ -266,10 +269,98 @@ func readOnlyToken(b *browser, node *broker, ui string) {
 	b.open(ui+"topics/orders.dead", "orders.dead")
 	b.see("main", "you may not see it")
 	b.open(ui+"topics/orders", "orders")
-	b.click("main", "Delete")
-	b.click("dialog", "Delete")
-	b.see("dialog .notice", "needs the grant admin:orders, which token:viewer does not have")
-	node.await("/topics", `"orders"`)
+	b.await(`document.querySelector("main button") && !document.querySelector("main button:enabled")`)
+	b.await(`document.querySelector("main button.danger").title.includes("the grant admin:orders")`)
+}
+
+func namesThatExist(b *browser, _ *broker, ui string) {
+	b.open(ui+"topics", "Topics")
+	b.click("main", "Create topic")
+	b.fill("topic", "orders")
+	b.click("dialog", "Create")
+	b.see("dialog .notice", "The topic orders already exists")
+	b.click("dialog", "Cancel")
+	b.open(ui+"topics/orders", "orders")
+	b.click("main", "Create channel")
+	b.fill("channel", "audit")
+	b.click("dialog", "Create")
+	b.see("dialog .notice", "The channel audit of orders already exists")
+	b.click("dialog", "Cancel")
+}
+
+func listsAndDialogsFollowChanges(b *browser, node *broker, ui string) {
+	node.post("/pub?topic=moving", "first")
+	node.post("/channel/create?topic=moving&channel=c", "")
+	b.open(ui+"topics/moving/c?tab=messages", "c")
+	b.see("pre", "first")
+	b.click("main", "Empty")
+	b.see("dialog", "now 1 message")
+	node.post("/pub?topic=moving", "second")
+	b.see("dialog", "now 2 messages")
+	b.see("main .notice", "have changed since this list was read")
+	b.confirm("Empty")
+	b.see("main", "There are no such messages")
+	node.post("/pub?topic=moving", "third")
+	b.see("pre", "third")
+	node.post("/topic/delete?topic=moving", "")
+}
+
+func formerDeadLetterTopic(b *browser, node *broker, ui string) {
+	giveUp(node, "loans")
+	b.open(ui+"topics/loans/bank?tab=policy", "bank")
+	b.act("Remove policy", "Remove")
+	b.click(".tabs", "Dead letters")
+	b.see("main .notice", "may be in graveyard")
+	b.see(".tiles", "Dead letters 3")
+	b.act("Redrive all", "Redrive")
+	b.see(".tiles", "Waiting 3")
+	node.post("/topic/delete?topic=loans", "")
+	node.post("/topic/delete?topic=graveyard", "")
+}
+
+// troubledServer uses a UI whose server stops answering, cannot check a token, and does not
+// confirm a change.
+func troubledServer(b *browser, node *broker) {
+	ui := adminui.New(adminui.Config{Brokers: []string{node.address()}, Client: direct.Client(0), Timeout: patience})
+	var frozen sync.RWMutex
+	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		frozen.RLock()
+		defer frozen.RUnlock()
+		w.Header().Set("Content-Type", "application/json")
+		switch {
+		case r.Header.Get("Authorization") == "Bearer replicated":
+			w.WriteHeader(http.StatusServiceUnavailable)
+			fmt.Fprint(w, `{"message": "NOT_READY"}`)
+		case r.Method == http.MethodPost:
+			w.WriteHeader(http.StatusServiceUnavailable)
+			fmt.Fprint(w, `{"message": "QUORUM_LOST"}`)
+		default:
+			ui.ServeHTTP(w, r)
+		}
+	}))
+	defer web.Close()
+	defer b.do("Page.navigate", object{"url": "about:blank"})
+
+	b.open(web.URL+"/#/topics/orders", "Sign in")
+	b.fill("token", "replicated")
+	b.click("main", "Sign in")
+	b.click("header", "Use another token")
+	b.fill("token", adminToken)
+	b.click("main", "Sign in")
+	b.see("header", "1 of 1 node up")
+
+	b.click("main", "Empty")
+	b.click("dialog", "Empty")
+	b.see("dialog .notice", "Check the page before you repeat the change")
+	b.await(`!document.querySelector("dialog [type=submit]")`)
+	b.click("dialog", "Close")
+
+	func() {
+		frozen.Lock()
+		defer frozen.Unlock()
+		b.see("header", "No answer")
+	}()
+	b.see("header", "1 of 1 node up")
 }
 
 func operateACluster(b *browser, nodes []*broker) {

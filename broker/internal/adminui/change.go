@@ -59,8 +59,14 @@ type Change struct {
 	Via       string `json:"via"` // the host that serves the UI
 }
 
-// codePartial is the error code of a change that was made on only some hosts.
-const codePartial = "PARTIAL_FAILURE"
+// The error codes of a change that was made on only some hosts, and of one that a host did not answer.
+const (
+	codePartial     = "PARTIAL_FAILURE"
+	codeUnconfirmed = "UNCONFIRMED"
+)
+
+// unconfirmed is the error of a change that was sent to a host, and may have been made there.
+type unconfirmed struct{ error }
 
 // forward handles api/broker/PATH, which sends PATH to the brokers. The parameter "via" names
 // the node that receives a request for one node.
@@ -77,6 +83,9 @@ func (v *visit) forward() (any, error) {
 		return nil, &apiError{http.StatusRequestEntityTooLarge, "BODY_TOO_BIG", fmt.Sprintf("the admin UI sends at most %d bytes", maxBody)}
 	}
 	body, err := v.perform(c, via)
+	if _, is := errors.AsType[unconfirmed](err); is {
+		err = &apiError{http.StatusBadGateway, codeUnconfirmed, err.Error()}
+	}
 	if !json.Valid(body) {
 		body = []byte("{}") // "OK", or nothing
 	}
@@ -162,7 +171,7 @@ func naming(host string, c call, err error) error {
 	case c.method == http.MethodGet:
 		return fmt.Errorf("%s: %w", host, err)
 	}
-	return fmt.Errorf("%s did not confirm the change: %w", host, err)
+	return unconfirmed{fmt.Errorf("%s did not confirm the change: %w", host, err)}
 }
 
 // outcome is the result of a change on one host.

@@ -26,7 +26,7 @@ type cluster struct {
 	nodes  []*node
 	entry  *node // a node that has just answered; it receives the cluster's changes
 
-	backlogs map[string]int64 // of the dead-letter topics that the visitor can see; see findBacklogs
+	deadLetterTopics map[string]*deadLetterTopic // by name; see findDeadLetterTopics
 }
 
 // source is the cluster's part of view.Sources.
@@ -110,12 +110,12 @@ func (v *visit) findBrokers() (*fleet, error) {
 			continue
 		}
 		// The other nodes of its cluster can stand in for a seed that is down.
-		if known := v.recall(a.address); f.node(known.key) == nil {
+		if known := v.recall(a.address); !f.hasMember(known.status) {
 			for _, sibling := range inParallel(known.siblings, v.probe) {
 				v.add(f, sibling)
 			}
 		}
-		if !f.accountsFor(a.address, v.recall(a.address).key) {
+		if !f.accountsFor(a.address, v.recall(a.address).status) {
 			f.lost = append(f.lost, &node{key: a.address, address: a.address, err: a.err})
 		}
 		failures = append(failures, fmt.Errorf("%s: %w", cmp.Or(a.address, "this node"), a.err))
@@ -165,7 +165,7 @@ func (v *visit) add(f *fleet, a answer) {
 	if c.entry == nil || fitter(a.status, c.status) {
 		c.status, c.entry = a.status, self
 	}
-	v.remember(a.address, func(m *memory) { m.key, m.siblings = self.key, siblings })
+	v.remember(a.address, func(m *memory) { m.status, m.siblings = a.status, siblings })
 }
 
 // fitter reports whether the node with status s is a better receiver of changes than the other:
@@ -186,11 +186,19 @@ func withSchemeOf(seed, address string) string {
 	return address
 }
 
-// accountsFor reports whether a seed that does not answer is a member of a known cluster. The
-// seed may spell the host differently from the member, so the port decides.
-func (f *fleet) accountsFor(address, key string) bool {
-	if key != "" {
-		return f.node(key) != nil
+// hasMember reports whether the node that once had a status is a member of a known cluster. Its key
+// cannot tell, because nodes that have restarted since it stopped do not know its HTTP address.
+func (f *fleet) hasMember(status *brokerapi.ClusterStatus) bool {
+	return status != nil && slices.ContainsFunc(f.clusters, func(c *cluster) bool {
+		return c.status != nil && c.status.SameCluster(*status) && c.node(status.Node) != nil
+	})
+}
+
+// accountsFor reports whether a seed that does not answer is a member of a known cluster. If it has
+// never given a status, the port decides, because the seed may spell the host differently from the member.
+func (f *fleet) accountsFor(address string, status *brokerapi.ClusterStatus) bool {
+	if status != nil {
+		return f.hasMember(status)
 	}
 	port := func(address string) string {
 		_, port, _ := net.SplitHostPort(strings.TrimPrefix(strings.TrimPrefix(address, "http://"), "https://"))

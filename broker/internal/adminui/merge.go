@@ -96,6 +96,9 @@ type channel struct {
 	Policy  json.RawMessage `json:"policy,omitempty"`
 	Clients []client        `json:"clients"`
 	Hosts   []*host         `json:"hosts"`
+
+	DeadTopics []string `json:"dead_topics,omitempty"` // the topics that may hold its dead letters
+	Denial     string   `json:"denial,omitempty"`      // why the visitor may not change it
 }
 
 // host is one node's share of a topic or channel: the partitions that it leads, and the

@@ -61,6 +61,9 @@ func TestDeadLettersThatNeedAttention(t *testing.T) {
 		{"being consumed", []object{channel("a", "t.dead", 9, 0)}, object{"topic_name": "t.dead", "channels": []object{{"depth": 1, "in_flight_count": 2}}}, "3 3"},
 		{"shared", []object{channel("a", "dead", 2, 0), channel("b", "dead", 3, 0)}, object{"topic_name": "dead", "depth": 5}, "5 2 3"},
 		{"shared, and one deleted", []object{channel("a", "t.dead", 2, 0), channel("b", "t.dead", 3, 0)}, object{"topic_name": "t.dead", "depth": 4}, "4 ≤2 ≤3"},
+		{"recreated, and redriven since", []object{channel("a", "dead", 2, 3)}, object{"topic_name": "dead", "depth": 2}, "2 2"},
+		{"one of two recreated", []object{channel("a", "t.dead", 2, 0), channel("b", "t.dead", 0, 0)}, object{"topic_name": "t.dead", "depth": 5}, "5 ≤5 ≤3"},
+		{"no policy any more", []object{channel("a", "", 3, 0)}, object{"topic_name": "t.dead", "depth": 3}, "3 3"},
 		{"the topic is gone", []object{channel("a", "dead", 9, 0)}, object{"topic_name": "other", "depth": 5}, "0 0"},
 	} {
 		node := fakeNodes(t, object{"/stats": object{"topics": []object{{"topic_name": "t", "channels": c.channels}, c.dead}}})
@@ -82,6 +85,43 @@ func TestDeadLettersThatNeedAttention(t *testing.T) {
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+// giveUp makes three dead letters of the channel "bank" of a topic, in the topic "graveyard".
+func giveUp(node *broker, topic string) {
+	channel := "?topic=" + topic + "&channel=bank"
+	node.post("/mpub?topic="+topic, "a\nb\nc\n")
+	node.post("/channel/create"+channel, "")
+	node.post("/channel/policy"+channel, `{"dead_letter_topic": "graveyard"}`)
+	for range 3 {
+		_, pulled := node.call("POST", "/channel/pull"+channel+"&wait=20s&lease=15m&max=1", "")
+		_, receipt, _ := strings.Cut(pulled, `"receipt":"`)
+		receipt, _, _ = strings.Cut(receipt, `"`)
+		node.post("/channel/answer"+channel, toJSON([]object{{"receipt": receipt, "action": "reject"}}))
+	}
+	node.await("/stats"+channel+"&format=json", `"dead_letter_count":3`)
+}
+
+func TestDeadLettersOutliveTheirChannelAndPolicy(t *testing.T) {
+	const channel = "?topic=t&channel=bank"
+	for name, change := range map[string]func(*broker){
+		"another policy": func(node *broker) { node.post("/channel/policy"+channel, `{"dead_letter_topic": "other"}`) },
+		"no policy":      func(node *broker) { node.call("DELETE", "/channel/policy"+channel, "") },
+		"a new channel": func(node *broker) {
+			node.post("/channel/delete"+channel, "")
+			node.post("/channel/create"+channel, "")
+		},
+	} {
+		node := startBroker(t, "")
+		giveUp(node, "t")
+		change(node)
+		for query, want := range map[string][]string{"": {}, "topic=t": {`"dead_topics":["graveyard"]`}} {
+			_, answer := serve(uiFor(adminui.Config{}, node.address()), loopback, "GET", "http://localhost/api/view?"+query, "")
+			if !containsAll(answer, append(want, `"dead_waiting":3,"dead_at_most":false`)) {
+				t.Errorf("%s, view?%s: %s", name, query, answer)
+			}
 		}
 	}
 }

@@ -21,7 +21,7 @@ type view struct {
 	Time     int64         `json:"time"`    // in ms since the Unix epoch
 	Sources  string        `json:"sources"` // changes when totals stop being comparable with earlier ones
 	Identity identity      `json:"identity"`
-	ReadOnly bool          `json:"read_only"`
+	Denials  denials       `json:"denials"`
 	Lookupds bool          `json:"lookupds"` // directories are configured
 	Warnings []string      `json:"warnings"`
 	Nodes    []nodeView    `json:"nodes"`
@@ -114,7 +114,7 @@ func statsQuery(topic, nodeKey string) func(*node) brokerapi.StatsQuery {
 // "brief" for no topics at all. "q", "only", "sort" and "offset" select the rows.
 func (v *visit) view() (any, error) {
 	query := v.request.URL.Query()
-	out := &view{Time: time.Now().UnixMilli(), ReadOnly: v.readOnly(), Lookupds: len(v.cfg.Lookupds) > 0, Exact: true}
+	out := &view{Time: time.Now().UnixMilli(), Lookupds: len(v.cfg.Lookupds) > 0, Exact: true}
 	if query.Has("brief") {
 		query.Set("topic", noTopic)
 	}
@@ -128,7 +128,7 @@ func (v *visit) view() (any, error) {
 	}
 	out.Identity = v.identityIn(f)
 	for _, c := range f.clusters {
-		v.findBacklogs(c, out.Identity, query.Get("topic") != "")
+		v.findDeadLetterTopics(c, out.Identity, query.Get("topic"))
 	}
 	if v.cfg.Local != nil && v.token() == "" && out.Identity.Protected {
 		f.hideRemotePublishes()
@@ -143,6 +143,7 @@ func (v *visit) view() (any, error) {
 			out.Topic = t
 		}
 	}
+	out.deny(v.rightsIn(f, out.Identity))
 	if n := f.node(query.Get("node")); n != nil && n.stats != nil {
 		for _, t := range topics {
 			for _, ch := range t.Channels {

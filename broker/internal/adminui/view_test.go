@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
@@ -107,6 +109,63 @@ func TestOtherNodesStandInForTheOnlySeed(t *testing.T) {
 	nodes[2].silent.Store(true)
 	if got := viewOf(t, ui, ""); !got.Exact || len(got.Nodes) != 3 || got.Nodes[2].State == "up" {
 		t.Errorf("got %s", got)
+	}
+}
+
+// Nodes that restart while a member is down do not know its HTTP address.
+func TestSeedThatIsDownCountsOnceAfterTheOthersRestart(t *testing.T) {
+	var nodes []*fake
+	for id := range 3 {
+		nodes = append(nodes, newFake(t, func(path string) any {
+			members := make([]object, len(nodes))
+			for i, n := range nodes {
+				members[i] = object{"id": i + 1}
+				if !n.silent.Load() {
+					members[i]["http_address"], members[i]["serving"] = n.address(), true
+				}
+			}
+			own := object{"node": id + 1, "health": "OK", "members": members}
+			return object{"/cluster": own, "/stats": own}[path]
+		}))
+	}
+	for _, n := range nodes {
+		n.Start()
+	}
+	ui := uiFor(adminui.Config{}, nodes[0].address())
+	viewOf(t, ui, "")
+	nodes[0].silent.Store(true)
+	if got := fmt.Sprint(viewOf(t, ui, "").Nodes); got != "[{down} {up} {up}]" {
+		t.Errorf("the nodes are %s", got)
+	}
+	if status, answer := serve(ui, loopback, "POST", "http://localhost/api/broker/topic/empty?topic=t", ""); status != http.StatusOK {
+		t.Errorf("a change that the cluster has made ends with %d %s", status, answer)
+	}
+}
+
+func TestDenialsFollowTheGrants(t *testing.T) {
+	node := startBroker(t, "anonymous read:* admin:orders/audit")
+	node.post("/topic/create?topic=orders", "")
+	node.post("/channel/create?topic=orders&channel=audit", "")
+	node.post("/channel/create?topic=orders&channel=billing", "")
+	for token, want := range map[string]string{adminToken: "[]", readerToken: "[billing cluster publish topic]"} {
+		_, answer := serve(uiFor(adminui.Config{}, node.address()), loopback, "GET", "http://localhost/api/view?topic=orders", "", "Authorization", "Bearer "+token)
+		var view struct {
+			Denials map[string]string
+			Topic   struct {
+				Channels []struct{ Name, Denial string }
+			}
+		}
+		must(t, json.Unmarshal([]byte(answer), &view))
+		denied := slices.Collect(maps.Keys(view.Denials))
+		for _, ch := range view.Topic.Channels {
+			if ch.Denial != "" {
+				denied = append(denied, ch.Name)
+			}
+		}
+		slices.Sort(denied)
+		if got := fmt.Sprint(denied); got != want {
+			t.Errorf("got the denials %s, want %s: %s", got, want, answer)
+		}
 	}
 }
 

@@ -38,9 +38,9 @@ type visit struct {
 
 // memory is what the Handler remembers about a host between requests.
 type memory struct {
-	silent    bool     // it did not answer the last time
-	siblings  []string // the HTTP addresses of the other nodes of its cluster
-	key       string   // the key of the node that answered there
+	silent    bool                     // it did not answer the last time
+	siblings  []string                 // the HTTP addresses of the other nodes of its cluster
+	status    *brokerapi.ClusterStatus // the last answer of the Pestle node there
 	protected bool
 	checked   time.Time // when protected was determined
 }

@@ -1,6 +1,6 @@
 // Every change that the UI can make. Each function opens a dialog, which says what will happen.
 
-import { broker } from "./api.js";
+import { broker, request } from "./api.js";
 import { ask } from "./dialog.js";
 import { plural } from "./format.js";
 import { policyFields } from "./policykeys.js";
@@ -18,6 +18,15 @@ const nameOf = (target) => (target.channel ? `channel ${target.channel} of ${tar
 // post sends a change, and returns done, the text that confirms it.
 const post = (path, parameters, done, body) => broker("POST", path, parameters, body).then(() => done);
 
+// create creates a target, and returns the text that confirms it. The brokers accept a name that
+// exists, so it looks first. One of several clusters may still lack such a name.
+async function create(target, parameters) {
+  const { topic, sources } = await request("GET", "view", { topic: target.topic });
+  const exists = target.channel ? topic?.channels.some((c) => c.name === target.channel) : topic;
+  if (exists && sources.trim().split(" ").length === 1) throw Object.assign(new Error(`The ${nameOf(target)} already exists.`), { exists });
+  return post(`/${kindOf(target)}/create`, { ...target, ...parameters }, exists ? `The ${nameOf(target)} already existed. Every broker has it now.` : `Created ${nameOf(target)}.`);
+}
+
 export const createTopic = () => ask({
   title: "Create a topic", confirm: "Create",
   fields: [
@@ -26,10 +35,14 @@ export const createTopic = () => ask({
     { ...nameField("channel", "First channel", false), hint: "Optional." },
   ],
   async run({ topic, partitions, channel }) {
-    await broker("POST", "/topic/create", { topic, partitions });
-    if (channel) await broker("POST", "/channel/create", { topic, channel });
+    const done = [await create({ topic }, { partitions }).catch((error) => (error.exists && channel ? error.message : Promise.reject(error)))];
+    try {
+      if (channel) done.push(await create({ topic, channel }));
+    } catch (error) {
+      throw Object.assign(error, { message: `${done[0]} ${error.message}` });
+    }
     location.hash = link(["topics", topic]);
-    return `Created topic ${topic}.`;
+    return done.join(" ");
   },
 });
 
@@ -39,7 +52,7 @@ export const createChannel = (topic) => ask({
     nameField("channel", "Channel", true),
     { name: "start", label: "Start", options: [["", "With new messages"], ["earliest", "With the oldest stored message"]], hint: "A topic's first channel also receives the messages that wait in the topic." },
   ],
-  run: ({ channel, start }) => post("/channel/create", { topic, channel, start }, `Created channel ${channel}.`),
+  run: ({ channel, start }) => create({ topic, channel }, { start }),
 });
 
 export const pause = (target) => ask({
@@ -55,17 +68,23 @@ export const resume = (target) => ask({
   run: () => post(`/${kindOf(target)}/unpause`, target, `Resumed ${nameOf(target)}.`),
 });
 
-export const emptyQueue = (target, messages) => ask({
+// figuresIn returns the figures of a target in a view of its topic. They are zero if it is gone.
+function figuresIn({ topic }, target) {
+  const found = target.channel ? topic?.channels.find((c) => c.name === target.channel) : topic;
+  return { held: found?.held ?? 0, unfinished: found ? found.depth + found.in_flight + found.deferred : 0 };
+}
+
+export const emptyQueue = (target) => ask({
   title: `Empty ${nameOf(target)}?`, confirm: "Empty", danger: true,
-  text: target.channel ? `This discards all waiting, deferred and in-flight messages of the channel on every node, now ${plural(messages, "message")}. It cannot be undone.`
-    : `This discards the messages that have not reached a channel, now ${plural(messages, "message")}, and those that are retained for replay, on every node. The channels keep theirs. It cannot be undone.`,
+  text: (view) => (target.channel ? `This discards all waiting, deferred and in-flight messages of the channel on every node, now ${plural(figuresIn(view, target).unfinished, "message")}. It cannot be undone.`
+    : `This discards the messages that have not reached a channel, now ${plural(figuresIn(view, target).held, "message")}, and those that are retained for replay, on every node. The channels keep theirs. It cannot be undone.`),
   run: () => post(`/${kindOf(target)}/empty`, target, `Emptied ${nameOf(target)}.`),
 });
 
 // remove deletes a topic or channel, and then goes to the given address.
-export const remove = (target, messages, next) => ask({
+export const remove = (target, next) => ask({
   title: `Delete ${nameOf(target)}?`, confirm: "Delete", danger: true,
-  text: `This deletes the ${target.channel ? "channel, its policy" : "topic, its channels"} and ${plural(messages, "unfinished message")} on every node, and disconnects its consumers. It cannot be undone. Clients that still use the name create it again.`,
+  text: (view) => `This deletes the ${target.channel ? "channel, its policy" : "topic, its channels"} and ${plural(figuresIn(view, target).unfinished, "unfinished message")} on every node, and disconnects its consumers. It cannot be undone. Clients that still use the name create it again.`,
   async run() {
     const done = await post(`/${kindOf(target)}/delete`, target, `Deleted ${nameOf(target)}.`);
     location.hash = next;
@@ -125,26 +144,26 @@ function askToDiscard(messages, run) {
   return "";
 }
 
-export const deleteMessage = (target, id, after) => ask({
+export const deleteMessage = (target, id) => ask({
   title: `Delete message ${id}?`, confirm: "Delete", danger: true,
   text: `This removes the message from all channels of ${target.topic}. It cannot be undone.`,
-  run: () => post("/message/delete", { ...target, id }, `Deleted message ${id}.`).finally(after),
+  run: () => post("/message/delete", { ...target, id }, `Deleted message ${id}.`),
 });
 
-export const redrive = (target, from, after) => ask({
+export const redrive = (target, from) => ask({
   title: `Redrive the dead letters of ${target.channel}?`, confirm: "Redrive",
   text: "The channel's dead letters leave the dead-letter topic and return to this channel only, with no failures counted.",
   fields: [
     { name: "rate", label: "Messages per second", type: "number", min: 1, max: 1000000, value: 100, required: true },
     { ...nameField("from", "Dead-letter topic", true), value: from, hint: null },
   ],
-  run: (values) => post("/channel/redrive", target, "Started the redrive.", JSON.stringify({ ...values, rate: Number(values.rate) })).finally(after),
+  run: (values) => post("/channel/redrive", target, "Started the redrive.", JSON.stringify({ ...values, rate: Number(values.rate) })),
 });
 
-export const redriveChosen = (target, from, ids, after) => ask({
+export const redriveChosen = (target, from, ids) => ask({
   title: `Redrive ${plural(ids.length, "dead letter")}?`, confirm: "Redrive",
   text: `The chosen messages leave ${from} and return to ${target.channel} only, with no failures counted. The other dead letters stay.`,
-  run: () => post("/channel/redrive", target, "Started the redrive.", JSON.stringify({ from, ids })).finally(after),
+  run: () => post("/channel/redrive", target, "Started the redrive.", JSON.stringify({ from, ids })),
 });
 
 const unset = (path, target, done) => broker("DELETE", path, target).then(() => done);

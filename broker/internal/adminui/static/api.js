@@ -25,7 +25,8 @@ export async function request(method, path, parameters = {}, body = undefined) {
     response = await fetch(`api/${path}${query(parameters)}`, { method, headers, body, signal: AbortSignal.timeout(timeoutMs) });
     text = await response.text();
   } catch {
-    throw new Error(method === "GET" ? "The server of this page does not answer." : "The server of this page did not answer, so the change may or may not have been made.");
+    if (method === "GET") throw new Error("The server of this page does not answer.");
+    throw Object.assign(new Error("The server of this page did not answer, so the change may or may not have been made."), { unanswered: true });
   }
   const data = response.headers.get("Content-Type")?.includes("json") ? JSON.parse(text) : null;
   if (response.ok) return data;

@@ -4,9 +4,9 @@ import * as actions from "./actions.js";
 import { broker } from "./api.js";
 import { h } from "./dom.js";
 import { duration, number, plural } from "./format.js";
-import { choiceControls, forgetMessages, loadPeek, peekedMessages } from "./messages.js";
+import { choiceControls, loadPeek, peekedMessages } from "./messages.js";
 import { link } from "./route.js";
-import { channelBadges, copiesNotice, leaderColumn, missingPage, pauseButton, settingFacts, unfinished, unfinishedCounts } from "./topic.js";
+import { channelBadges, copiesNotice, leaderColumn, missingPage, pauseButton, settingFacts, unfinishedCounts } from "./topic.js";
 import {
   action, choice, clientName, clientTable, consumerCounts, counts, deadLetterTile, empty, faint, heading, inexactNotice, latencyColumn, nodeLink, notice, pagedTable,
   sampleWithHistory, section, tabs, tiles, topicLink, trafficCharts,
@@ -37,22 +37,25 @@ const states = [["", "All unfinished"], ["waiting", "Waiting"], ["in_flight", "I
 function deadLetters(view, target, channel, data) {
   const { redrive } = data, running = redrive?.state === "running";
   const source = channel.policy?.dead_letter_topic;
+  const former = (channel.dead_topics ?? []).filter((name) => name !== source);
   return [
+    former.map((name) => notice("warn", "Dead letters of this channel may be in ", h("a", { href: link(["topics", name], { tab: "messages" }) }, name),
+      ", which its policy does not name. The list below leaves them out.")),
     redrive && notice(running ? null : "good", running ? `A redrive is running at ${number(redrive.rate)} a second. It has returned ` : "The last redrive returned ",
       redrive.chosen ? `${number(redrive.moved)} of ${plural(redrive.chosen, "chosen message")}` : plural(redrive.moved, "message"), " from ", topicLink(redrive.from), ".",
       redrive.unsearched > 0 && ` It cannot reach ${plural(redrive.unsearched, "message")} of that topic in other Raft groups.`),
     peekedMessages(view, target, data, {
       title: "Dead letters", none: source ? ["There are no dead letters of this channel in ", topicLink(source), "."] : "The channel has no dead-letter topic. Its policy can give it one.",
-      controls: running ? action(view, "Stop redrive", () => actions.stopRedrive(target), "danger")
-        : action(view, "Redrive all", () => actions.redrive(target, source, forgetMessages), "primary"),
-      selection: !running && choiceControls(view, data, "Redrive", (ids) => actions.redriveChosen(target, source, ids, forgetMessages)),
+      controls: running ? action(channel.denial, "Stop redrive", () => actions.stopRedrive(target), "danger")
+        : action(channel.denial, "Redrive all", () => actions.redrive(target, former[0] ?? source), "primary"),
+      selection: !running && choiceControls(channel.denial, data, "Redrive", (ids) => actions.redriveChosen(target, source, ids)),
     }),
   ];
 }
 
-const policy = (view, target, channel) => section("Retries, dead letters and order", [
-  action(view, channel.policy ? "Edit policy" : "Set policy", () => actions.editPolicy(target, channel.policy)),
-  channel.policy && action(view, "Remove policy", () => actions.removePolicy(target), "danger"),
+const policy = (target, channel) => section("Retries, dead letters and order", [
+  action(channel.denial, channel.policy ? "Edit policy" : "Set policy", () => actions.editPolicy(target, channel.policy)),
+  channel.policy && action(channel.denial, "Remove policy", () => actions.removePolicy(target), "danger"),
 ], channel.policy ? settingFacts(actions.policyFields, channel.policy)
   : empty("The channel has no policy. As in NSQ, consumers choose each delay, and a message is retried without limit."));
 
@@ -64,11 +67,11 @@ export const channelPage = (topicName, name, { tab, state, from, q }) => ({
     if (!channel) return null;
     await sampleWithHistory(view, `channel ${topicName} ${name}`, channel, { topic: topicName, channel: name });
     if (!topic.pestle) return null;
-    if (tab === "messages") return loadPeek(topic, name, { state, from, contains: q });
-    if (tab === "deferred") return loadPeek(topic, name, { state: "deferred", from, contains: q });
+    if (tab === "messages") return loadPeek(topic, channel, { state, from, contains: q });
+    if (tab === "deferred") return loadPeek(topic, channel, { state: "deferred", from, contains: q });
     if (tab !== "dead") return null;
     const { redrive } = await broker("GET", "/channel/redrive", { topic: topicName, channel: name, via: topic.via }).catch(() => ({})); // the list shows the failure
-    return { redrive, ...await loadPeek(topic, name, { state: "dead", from, contains: q }, channel.redriven) };
+    return { redrive, ...await loadPeek(topic, channel, { state: "dead", from, contains: q }, channel.redriven) };
   },
   draw(view, data) {
     const { topic } = view, channel = topic?.channels.find((c) => c.name === name);
@@ -79,9 +82,9 @@ export const channelPage = (topicName, name, { tab, state, from, q }) => ({
       heading({
         trail, title: name, badges: channelBadges(channel),
         actions: [
-          pauseButton(view, target, channel.paused), topic.pestle && action(view, "Seek", () => actions.seek(routed, topic.partitions.length)),
-          action(view, "Empty", () => actions.emptyQueue(target, unfinished(channel)), "danger"),
-          action(view, "Delete", () => actions.remove(target, unfinished(channel), link(["topics", topicName])), "danger")],
+          pauseButton(channel.denial, target, channel.paused), topic.pestle && action(channel.denial, "Seek", () => actions.seek(routed, topic.partitions.length)),
+          action(channel.denial, "Empty", () => actions.emptyQueue(target), "danger"),
+          action(channel.denial, "Delete", () => actions.remove(target, link(["topics", topicName])), "danger")],
       }),
       inexactNotice(topic), copiesNotice(view, topic),
       topic.paused && notice("warn", "The topic is paused, so the channel receives no new messages."),
@@ -97,7 +100,7 @@ export const channelPage = (topicName, name, { tab, state, from, q }) => ({
         ["messages", "Peek", () => peekedMessages(view, routed, data, { title: "Unfinished messages", none: "There are no such messages.", controls: choice("State", "state", states, state) })],
         ["deferred", "Deferred", () => peekedMessages(view, routed, data, { title: "Deferred messages", none: "No message is deferred." })],
         ["dead", "Dead letters", () => deadLetters(view, routed, channel, data)],
-        ["policy", "Policy", () => policy(view, routed, channel)],
+        ["policy", "Policy", () => policy(routed, channel)],
       ]) : overview(view, topic, channel),
     ];
   },

@@ -4,6 +4,17 @@ import { h, patch } from "./dom.js";
 import { reload } from "./route.js";
 
 let toastTimer;
+let latestView;
+const openDialogs = new Set(); // the function that draws each
+
+// updateDialogs gives the open dialogs, and later ones, the view that the page shows.
+export function updateDialogs(view) {
+  latestView = view;
+  for (const draw of openDialogs) draw();
+}
+
+// mayHaveActed reports whether a change that ended with an error has taken effect somewhere, or may have.
+const mayHaveActed = (error) => error.unanswered || ["PARTIAL_FAILURE", "QUORUM_LOST", "UNCONFIRMED"].includes(error.code);
 
 function toast(text) {
   const element = document.getElementById("toast");
@@ -32,14 +43,16 @@ function valuesOf(form, fields) {
 
 // ask opens a dialog. When the user confirms, it calls run with the values of the fields, and
 // shows the text that run returns. If run fails, the dialog stays open and shows the error.
-// In a dangerous dialog without fields, Enter cancels.
+// In a dangerous dialog without fields, Enter cancels. A dangerous change that may have taken
+// effect is not offered again, because a second one would discard newer messages. The text may be
+// a function of the latest view.
 export function ask({ title, text, fields = [], confirm, danger, run }) {
   const dialog = document.body.appendChild(document.createElement("dialog"));
   fields = fields.filter(Boolean);
-  let busy = false, failure = "";
+  let busy = false, failure = "", unsure = false;
   async function submit(event) {
     event.preventDefault();
-    if (busy) return;
+    if (busy || danger && unsure) return;
     const values = valuesOf(event.target, fields);
     busy = true;
     failure = "";
@@ -48,25 +61,34 @@ export function ask({ title, text, fields = [], confirm, danger, run }) {
       toast(await run(values));
       dialog.close();
     } catch (error) {
-      failure = error.message;
+      unsure = mayHaveActed(error);
+      failure = unsure ? `${error.message} Check the page before you repeat the change.` : error.message;
       if (!dialog.open) toast(failure);
     }
     busy = false;
     draw();
+    dispatchEvent(new Event("pestle-change"));
     reload();
   }
   const draw = () => patch(dialog, h("form", { onsubmit: submit },
     h("h2", { id: "dialog-title" }, title),
-    text && h("p", { id: "dialog-text" }, text),
+    text && h("p", { id: "dialog-text" }, typeof text === "function" ? text(latestView) : text),
     fields.length > 0 && h("div.fields", { class: fields.length > 5 && "many" }, fields.map(field)),
     h("div.footer", { key: "footer" },
-      h("div", { key: "failure", role: "alert" }, failure && h("p.notice.bad", {}, failure)),
+      h("div", { key: "failure", role: "alert" }, failure && h("p.notice", { class: unsure ? "warn" : "bad" }, failure)),
       h("div.actions", {},
-        h("button", { type: "button", autofocus: danger && fields.length === 0, onclick: () => dialog.close() }, busy ? "Close" : "Cancel"),
-        h("button", { type: "submit", class: danger ? "primary danger" : "primary", autofocus: !danger && fields.length === 0, "aria-disabled": String(busy) }, busy ? "Working…" : confirm)))));
+        h("button", { type: "button", autofocus: danger && fields.length === 0, onclick: () => dialog.close() }, busy || unsure ? "Close" : "Cancel"),
+        !(danger && unsure) && h("button", { type: "submit", class: danger ? "primary danger" : "primary", autofocus: !danger && fields.length === 0, "aria-disabled": String(busy) }, busy ? "Working…" : confirm)))));
   draw();
   dialog.setAttribute("aria-labelledby", "dialog-title");
   dialog.setAttribute("aria-describedby", "dialog-text");
-  dialog.onclose = () => dialog.remove();
+  dialog.onclose = () => {
+    openDialogs.delete(draw);
+    dialog.remove();
+  };
+  if (typeof text === "function") {
+    openDialogs.add(draw);
+    reload(); // the page may be frozen
+  }
   dialog.showModal();
 }

@@ -47,7 +47,7 @@ function directories(view, { directories: list, inactive, inactive_count: total,
       total > Object.keys(inactive).length && h("p.caption", {}, `These are the first ${Object.keys(inactive).length} of ${number(total)}.`),
       stale.length === 0 ? empty("Every registered topic has a broker.") : table([
         { label: "Topic and channel", cell: (x) => (x.channel ? [faint(`${x.topic} / `), x.channel] : x.topic) },
-        { wide: true, cell: (x) => action(view, x.channel ? "Remove channel" : "Remove topic", () => unregister(x), "danger") },
+        { wide: true, cell: (x) => action(view.denials.any_topic, x.channel ? "Remove channel" : "Remove topic", () => unregister(x), "danger") },
       ], stale, (x) => `${x.topic} ${x.channel}`)),
     hidden.length > 0 && section("Tombstones", null, table([
       { label: "Node", cell: ([node]) => node }, { label: "Hidden topics", wide: true, cell: ([, topics]) => topics.map((t) => [topicLink(t), " "]) },
@@ -60,7 +60,7 @@ export const lookupPage = () => ({
   parameters: { brief: true },
   load: (view) => view.lookupds && request("GET", "lookup"),
   draw: (view, data) => [
-    heading({ title: "Lookup", actions: action(view, "Create topic", createTopic, "primary") }),
+    heading({ title: "Lookup", actions: action(view.denials.any_topic, "Create topic", createTopic, "primary") }),
     view.lookupds ? directories(view, data) : view.clusters.length > 0 ? builtIn(view) : empty("No nsqlookupd is configured."),
   ],
 });

@@ -10,7 +10,7 @@ import { forgetToken, hasToken, request, setToken } from "./api.js";
 import { channelPage } from "./channel.js";
 import { forgetSamples } from "./charts.js";
 import { connectionsPage } from "./connections.js";
-import { field } from "./dialog.js";
+import { field, updateDialogs } from "./dialog.js";
 import { h, patch } from "./dom.js";
 import { clock, plural } from "./format.js";
 import { counterPage, lookupPage } from "./lookup.js";
@@ -26,6 +26,8 @@ const refreshMs = 2000;
 // With very many topics, refreshes slow down so that they take at most a fifth of the time.
 const restFactor = 4;
 const slowestRefreshMs = 15000;
+// The page says that a refresh is overdue after this time, or after twice the time of the last one.
+const overdueMs = 3000;
 
 const sections = [["topics", "Topics"], ["connections", "Clients"], ["nodes", "Nodes"], ["quorum", "Quorum"], ["tokens", "Tokens"], ["counter", "Counter"], ["lookup", "Lookup"]];
 
@@ -44,9 +46,24 @@ let shown = null; // the page that was loaded last, with its view and data
 let failure = null; // why the last refresh failed
 let live = true, signingIn = false;
 let timer, generation = 0;
+let overdue = false, overdueTimer = null, lastRefreshMs = 0;
+
+// watchRefresh starts the wait for an answer, unless an earlier refresh has started it.
+function watchRefresh() {
+  overdueTimer ??= setTimeout(() => {
+    overdue = true;
+    draw();
+  }, Math.min(slowestRefreshMs, Math.max(overdueMs, 2 * lastRefreshMs)));
+}
+
+function endWatch(started) {
+  clearTimeout(overdueTimer);
+  [overdue, overdueTimer, lastRefreshMs] = [false, null, performance.now() - started];
+}
 
 async function refresh() {
   clearTimeout(timer);
+  watchRefresh();
   const mine = ++generation, page = currentPage(), started = performance.now();
   const before = shown?.page.path;
   try {
@@ -60,14 +77,16 @@ async function refresh() {
     failure = error;
     if (before !== page.path || error.status === 401) shown = null;
   }
+  endWatch(started);
   document.body.classList.remove("navigating");
+  if (shown) updateDialogs(shown.view);
   draw();
   if (before && shown && before !== page.path) {
     scrollTo(0, 0);
     document.querySelector("h1")?.focus();
   }
   if (live && !document.hidden && failure?.status !== 401) {
-    timer = setTimeout(refresh, Math.min(slowestRefreshMs, Math.max(refreshMs, restFactor * (performance.now() - started))));
+    timer = setTimeout(refresh, Math.min(slowestRefreshMs, Math.max(refreshMs, restFactor * lastRefreshMs)));
   }
 }
 
@@ -96,14 +115,17 @@ function signInForm() {
       h("button.primary", { type: "submit" }, "Sign in")));
 }
 
+const needsToken = () => signingIn || failure?.status === 401 || failure?.code === "FORBIDDEN" && !shown;
+
 function account(identity) {
   if (hasToken() && shown) return [h("span.user", {}, identity.name), button("Sign out", () => changeUser(null))];
+  if (hasToken() && (failure || overdue) && !needsToken()) return button("Use another token", () => { signingIn = true; draw(); });
   return identity?.protected && [h("span.user", {}, identity.name), button("Sign in", () => { signingIn = true; draw(); })];
 }
 
 function header(section, view, problems) {
   const up = view?.nodes.filter((n) => n.state === "up").length;
-  const tone = failure || problems.some((p) => p.tone === "bad") ? "bad" : problems.length > 0 ? "warn" : "good";
+  const tone = failure || overdue || problems.some((p) => p.tone === "bad") ? "bad" : problems.length > 0 ? "warn" : "good";
   const toggle = () => {
     live = !live;
     draw();
@@ -113,7 +135,7 @@ function header(section, view, problems) {
     h("a.brand", { href: "#/" }, h("img", { src: "static/icon.svg", alt: "" }), "Pestle"),
     h("nav", { "aria-label": "Main" }, sections.map(([name, label]) => h("a", { href: link([name]), "aria-current": name === section && "page" }, label))),
     h("div.status", {},
-      view && h("a.badge", { href: link(["nodes"]), class: tone }, failure ? "No connection" : `${up} of ${plural(view.nodes.length, "node")} up`),
+      view && h("a.badge", { href: link(["nodes"]), class: tone }, failure ? "No connection" : overdue ? "No answer" : `${up} of ${plural(view.nodes.length, "node")} up`),
       view && h("button", { type: "button", key: "live", onclick: toggle, title: "Turn the automatic refresh on or off" }, live ? "Freeze" : "Unfreeze"),
       account(view?.identity)));
 }
@@ -121,21 +143,21 @@ function header(section, view, problems) {
 function draw() {
   const { page, view, data } = shown ?? { page: currentPage() };
   const problems = view ? problemsOf(view) : [];
-  const needsToken = signingIn || failure?.status === 401 || failure?.code === "FORBIDDEN" && !shown;
   const asksAlready = document.querySelector("form.signin");
-  document.title = `${needsToken ? "Sign in" : page.title} · Pestle`;
+  document.title = `${needsToken() ? "Sign in" : page.title} · Pestle`;
   patch(document.getElementById("app"),
     h("button.skip", { type: "button", onclick: () => document.querySelector("h1")?.focus() }, "Skip to the content"),
     header(page.section, view, problems),
-    h("main", {}, needsToken ? signInForm() : [
+    h("main", {}, needsToken() ? signInForm() : [
       h("div.notices", { key: "notices", role: "status" },
         failure && notice("bad", failure.message, view && ` The figures below are from ${clock(view.time)}.`),
+        overdue && !failure && notice("bad", "The server of this page has not answered yet.", view && ` The figures below are from ${clock(view.time)}.`),
         !live && view && notice(null, `The page is frozen. Its figures are from ${clock(view.time)}.`),
         problems.slice(0, 4).map((p) => notice(p.tone, p.text)),
         problems.length > 4 && notice("warn", `${plural(problems.length - 4, "more problem")}: see the nodes and the quorum.`)),
-      view ? h("div", { key: page.path, class: failure && "stale" }, page.draw(view, data)) : !failure && empty("Loading…"),
+      view ? h("div", { key: page.path, class: (failure || overdue) && "stale" }, page.draw(view, data)) : !failure && empty("Loading…"),
     ]));
-  if (needsToken && !asksAlready) document.getElementById("field-token").focus();
+  if (needsToken() && !asksAlready) document.getElementById("field-token").focus();
 }
 
 addEventListener("hashchange", () => {

@@ -1,5 +1,5 @@
-// Lists of messages. A list is read once and then stays as it is, so that a message does not
-// vanish while someone reads it.
+// Lists of messages. A list stays as it is until the user makes a change, so that a message does
+// not vanish while someone reads it. It says when the figures have changed since.
 
 import { deleteMessage } from "./actions.js";
 import { broker } from "./api.js";
@@ -16,11 +16,16 @@ let kept = null; // the list that is shown
 
 export const forgetMessages = () => { kept = null; };
 addEventListener("hashchange", forgetMessages);
+addEventListener("pestle-change", forgetMessages);
 
-// keep returns the list that is shown, unless it was read for another version of the data.
-async function keep(version, read) {
+// keep returns the list that is shown, unless it was read for another version of the data. If the
+// figures have changed, it marks the list as outdated, or replaces it if it has nothing to read.
+async function keep(version, figures, read) {
   const key = `${location.hash} ${version}`;
-  if (kept?.key === key) return kept;
+  if (kept?.key === key) {
+    kept.outdated = String(figures) !== String(kept.figures);
+    if (!kept.outdated || kept.messages.length > 0 || kept.contains) return kept;
+  }
   try {
     const list = await read();
     const messages = list.messages.map((m) => {
@@ -28,21 +33,23 @@ async function keep(version, read) {
       const text = asText(data);
       return { ...m, data, text, formatted: formatJSON(text) };
     });
-    kept = { ...list, key, messages, readAt: Date.now() };
+    kept = { ...list, key, figures, messages, readAt: Date.now() };
     return kept;
   } catch (failure) {
     return { failure };
   }
 }
 
+const figuresOf = (channel, state) => (state === "dead" ? [channel.dead_waiting, channel.dead_letters] : [channel.depth, channel.in_flight, channel.deferred, channel.message_count]);
+
 // loadPeek reads a channel's messages, from the leader of the first partition in the list.
-export const loadPeek = (topic, channel, { state, from, contains }, version) => keep(version, async () => {
+export const loadPeek = (topic, channel, { state, from, contains }, version) => keep(version, figuresOf(channel, state), async () => {
   const first = topic.partitions[Number.parseInt(from ?? "0", 10)];
   const via = first?.exact ? first.leader : topic.via;
-  return { from, contains, ...await broker("GET", "/channel/peek", { topic: topic.name, channel, state, from, contains, limit: listSize, via }) };
+  return { from, contains, ...await broker("GET", "/channel/peek", { topic: topic.name, channel: channel.name, state, from, contains, limit: listSize, via }) };
 });
 
-export const loadStored = (topic, partition = "0", from = undefined) => keep(0, async () => {
+export const loadStored = (topic, partition = "0", from = undefined) => keep(0, [topic.published, topic.stored_bytes], async () => {
   const { messages } = await broker("GET", "/log", { topic: topic.name, partition, offset: from, count: listSize, via: topic.via });
   return { from, partition, messages, next: messages.length > 0 && String(messages.at(-1).offset + 1) };
 });
@@ -70,10 +77,10 @@ const checkbox = (label, messages) => h("label.choose", {},
   h("input", { type: "checkbox", checked: messages.every((m) => m.chosen === true), onchange: (e) => choose(messages, e.target.checked) }), label);
 
 // choiceControls draws the button that passes the IDs of a list's chosen messages to run.
-export function choiceControls(view, { messages = [] }, verb, run) {
+export function choiceControls(denial, { messages = [] }, verb, run) {
   const ids = messages.filter((m) => m.chosen).map((m) => m.id);
   return messages.length > 0 && h("div.actions.selection", {}, checkbox("All on this page", messages),
-    ids.length > 0 && action(view, `${verb} ${number(ids.length)} chosen`, () => run(ids), "primary"));
+    ids.length > 0 && action(denial, `${verb} ${number(ids.length)} chosen`, () => run(ids), "primary"));
 }
 
 function due(m, now) {
@@ -103,6 +110,7 @@ function messageList(list, { title, none, controls, selection }, draw) {
   return section(title, [controls, again],
     h("p.caption", {}, faint(`In offset order, as of ${clock(list.readAt)}. Reading consumes nothing.`),
       list.exact === false && faint(" The states on partitions that the answering node does not lead may be slightly out of date.")),
+    list.outdated && notice("warn", "The figures above have changed since this list was read."),
     selection,
     list.messages.length > 0 ? h("ol.messages", {}, list.messages.map(draw))
       : empty(list.next ? "There are none so far. Go on with Next." : list.from ? "There are no more." : list.contains ? "No message contains this text." : none),
@@ -112,7 +120,7 @@ function messageList(list, { title, none, controls, selection }, draw) {
 }
 
 export const peekedMessages = (view, { via }, list, texts) => messageList(list, { ...texts, controls: [searchBox("Search bodies, keys and headers"), texts.controls] },
-  (m) => message(m, view.time, action(view, "Delete message", () => deleteMessage({ topic: m.topic, via }, m.id, forgetMessages), "danger"), texts.selection));
+  (m) => message(m, view.time, action(m.state === "dead" ? view.denials.any_topic : view.denials.topic, "Delete message", () => deleteMessage({ topic: m.topic, via }, m.id), "danger"), texts.selection));
 
 export const storedMessages = (topic, list) => messageList(list, {
   title: "Stored messages", none: "The partition stores no messages.",

@@ -56,7 +56,7 @@ function lagOf(view, node) {
 function drainButton(view, node) {
   const via = view.clusters[node.cluster]?.via;
   if (!node.pestle || view.nodes.filter((n) => n.cluster === node.cluster).length < 2) return null;
-  return node.draining ? action(view, "End drain", () => endDrain(node, via)) : action(view, "Drain", () => drain(node, via));
+  return node.draining ? action(view.denials.cluster, "End drain", () => endDrain(node, via)) : action(view.denials.cluster, "Drain", () => drain(node, via));
 }
 
 const ifUp = (cell) => (n) => (n.state === "up" ? cell(n) : faint("–"));
@@ -111,7 +111,7 @@ export const nodePage = (key, { offset }) => ({
           chart("GC pauses", `node ${key}`, [{ label: "p95", field: "p95" }, { label: "p99", field: "p99" }, { label: "Longest", field: "p100" }], (ms) => `${short(ms)} ms`)),
         section(node.pestle ? "Topics that it leads" : "Topics", null, view.rows.length === 0 ? empty("There are none.") : table([
           { label: "Topic", cell: (t) => topicLink(t.name) }, node.pestle && counts(["Partitions led", "partitions"])[0], ...unfinishedCounts, ...counts(["Published", "published"]),
-          view.lookupds && { wide: true, cell: (t) => action(view, "Tombstone", () => tombstone(t.name, node), "danger") },
+          view.lookupds && { wide: true, cell: (t) => action(view.denials.any_topic, "Tombstone", () => tombstone(t.name, node), "danger") },
         ], view.rows, (t) => t.name), pager("offset", view.offset, view.matches)),
         section("Consumers", null, consumers.length === 0 ? empty("No consumer is connected to this node.") : clientTable(view, "consumers", consumers, [
           { label: "Topic and channel", wide: true, cell: (c) => [topicLink(c.topic), " / ", channelLink(c.topic, c.channel)] }, ...consumerCounts])),
@@ -155,7 +155,7 @@ function clusterSection(view, cluster, index) {
       { label: "Voters heard", cell: (g) => (quorumOf(g) ? `${quorumOf(g).active} of ${quorumOf(g).voters}` : faint("unknown")) },
       ...counts(["Term", "term"], ["Committed", "commit"]),
       ...nodes.map((n) => ({ label: capital(n.name), cell: (g) => replicaCell(g, n) })),
-      nodes.length > 1 && { wide: true, cell: (g) => working(g) && candidates(g).length > 0 && action(view, "Transfer", () => transfer(g.name, candidates(g), cluster.via)) },
+      nodes.length > 1 && { wide: true, cell: (g) => working(g) && candidates(g).length > 0 && action(view.denials.cluster, "Transfer", () => transfer(g.name, candidates(g), cluster.via)) },
     ], cluster.groups, (g) => g.name));
 }
 

@@ -17,7 +17,7 @@ function rules(view, via, { entries, unconfirmed_nodes: unconfirmed, unprotected
       { label: "Name", cell: (r) => [r.name, " ", badge(r.kind)] },
       { label: "Grants", wide: true, cell: (r) => h("code", {}, r.allow.join(" ")) },
       { label: "Expires", cell: (r) => (r.expires ? expiry(Date.parse(r.expires), view.time) : faint("never")) },
-      { wide: true, cell: (r) => (r.source === "cluster" ? action(view, "Revoke", () => revoke(r, via), "danger") : faint("in the access file")) },
+      { wide: true, cell: (r) => (r.source === "cluster" ? action(view.denials.cluster, "Revoke", () => revoke(r, via), "danger") : faint("in the access file")) },
     ], entries, (r) => `${r.source} ${r.kind} ${r.name}`),
     h("p.caption", {}, "To add a token, run ", h("code", {}, "pestle token create"), "."),
   ];

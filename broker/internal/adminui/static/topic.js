@@ -12,13 +12,11 @@ import {
   sampleWithHistory, section, tabs, tiles, trafficCharts,
 } from "./widgets.js";
 
-export const unfinished = (x) => x.depth + x.in_flight + x.deferred;
-
 export const unfinishedCounts = counts(["Waiting", "depth"], ["In flight", "in_flight"], ["Deferred", "deferred"]);
 
 export const missingPage = (trail, title, kind) => [heading({ trail, title }), empty(`This ${kind} does not exist, or you may not see it.`)];
 
-export const pauseButton = (view, target, paused) => (paused ? action(view, "Resume", () => actions.resume(target), "primary") : action(view, "Pause", () => actions.pause(target)));
+export const pauseButton = (denial, target, paused) => (paused ? action(denial, "Resume", () => actions.resume(target), "primary") : action(denial, "Pause", () => actions.pause(target)));
 
 export const copiesNotice = (view, topic) => topic.copies > 1 && topic.pestle && notice(null,
   "Several separate brokers have this topic. The figures are their sums, while partitions, messages and settings are those of the cluster of ", nodeLink(view, topic.via), ".");
@@ -46,7 +44,7 @@ const partitions = (view, topic) => pagedTable("partitions", [
 const hosts = (view, topic) => pagedTable("hosts", [
   { label: "Node", cell: (x) => nodeLink(view, x.node) }, topic.pestle && counts(["Partitions led", "leads"])[0],
   ...unfinishedCounts, ...counts(["Published", "published"], ["Consumers", "consumers"]), latencyColumn(topic.hosts),
-  view.lookupds && { wide: true, cell: (x) => action(view, "Tombstone", () => actions.tombstone(topic.name, view.nodes.find((n) => n.key === x.node)), "danger") },
+  view.lookupds && { wide: true, cell: (x) => action(view.denials.topic, "Tombstone", () => actions.tombstone(topic.name, view.nodes.find((n) => n.key === x.node)), "danger") },
 ], topic.hosts, (x) => x.node);
 
 // settingFacts lists the values of a setting under the labels of its form.
@@ -61,16 +59,16 @@ function retention(view, target, { retention: limits, failure }) {
   if (failure) return notice("bad", failure.message);
   const set = Object.fromEntries(Object.entries(limits ?? {}).filter(([, value]) => actions.isLimit(value)));
   return section("Limits of each partition", [
-    action(view, limits ? "Edit limits" : "Set limits", () => actions.editRetention(target, limits)),
-    limits && action(view, "Remove limits", () => actions.removeRetention(target), "danger"),
+    action(view.denials.topic, limits ? "Edit limits" : "Set limits", () => actions.editRetention(target, limits)),
+    limits && action(view.denials.topic, "Remove limits", () => actions.removeRetention(target), "danger"),
   ], limits ? settingFacts(actions.retentionFields, { ...set, keep_unfinished: actions.keepsUnfinished(limits) }) : empty("The topic has no limits. It keeps each message until every channel has finished it."));
 }
 
 function deduplication(view, target, inForce, { deduplication: setting, failure }) {
   if (failure) return notice("bad", failure.message);
   return section("Idempotency keys", [
-    action(view, setting ? "Edit window" : "Set window", () => actions.editDeduplication(target, setting)),
-    setting && action(view, "Remove window", () => actions.removeDeduplication(target), "danger"),
+    action(view.denials.topic, setting ? "Edit window" : "Set window", () => actions.editDeduplication(target, setting)),
+    setting && action(view.denials.topic, "Remove window", () => actions.removeDeduplication(target), "danger"),
   ],
   inForce && h("p.caption", {}, `The topic holds ${plural(inForce.keys, "key")}, and recognizes the retries of the last ${duration(inForce.window_ms)}.`),
   setting ? settingFacts(actions.deduplicationFields, setting) : empty("The topic has no window. It remembers keys for no fixed time."));
@@ -94,17 +92,17 @@ export const topicPage = (name, { tab, partition, from }) => ({
     const target = { topic: name }, routed = { topic: name, via: topic.via };
     const overview = () => [
       trafficCharts(`topic ${name}`, "Published"),
-      section("Channels", action(view, "Create channel", () => actions.createChannel(name)), channels(view, topic)),
-      topic.pestle && section("Partitions", action(view, "Add partitions", () => actions.grow(routed, topic.channels.some((c) => c.policy?.ordered))), partitions(view, topic)),
+      section("Channels", action(view.denials.any_channel, "Create channel", () => actions.createChannel(name)), channels(view, topic)),
+      topic.pestle && section("Partitions", action(view.denials.topic, "Add partitions", () => actions.grow(routed, topic.channels.some((c) => c.policy?.ordered))), partitions(view, topic)),
       section("Nodes", null, hosts(view, topic)),
     ];
     return [
       heading({
         trail, title: name, badges: topic.paused && badge("paused", "warn"),
         actions: [
-          action(view, "Publish", () => actions.publish(routed, topic.pestle)), pauseButton(view, target, topic.paused),
-          action(view, "Empty", () => actions.emptyQueue(target, topic.held), "danger"),
-          action(view, "Delete", () => actions.remove(target, unfinished(topic), link(["topics"])), "danger")],
+          action(view.denials.publish, "Publish", () => actions.publish(routed, topic.pestle)), pauseButton(view.denials.topic, target, topic.paused),
+          action(view.denials.topic, "Empty", () => actions.emptyQueue(target), "danger"),
+          action(view.denials.topic, "Delete", () => actions.remove(target, link(["topics"])), "danger")],
       }),
       inexactNotice(topic), copiesNotice(view, topic),
       tiles(

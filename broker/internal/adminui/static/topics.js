@@ -33,7 +33,7 @@ export const topicsPage = ({ q, only, sort = "name", offset }) => ({
     return sampleWithHistory(view, "all", view.totals, {});
   },
   draw: (view) => [
-    heading({ title: "Topics", actions: action(view, "Create topic", createTopic, "primary") }),
+    heading({ title: "Topics", actions: action(view.denials.any_topic, "Create topic", createTopic, "primary") }),
     inexactNotice(view),
     tiles(
       ["Topics", number(view.topic_count), plural(view.channel_count, "channel")],

@@ -25,10 +25,8 @@ export const deadLetterTile = (x) => ["Dead letters", `${x.dead_at_most ? "≤ "
 
 export const button = (label, onclick, tone) => h("button", { type: "button", class: tone, onclick }, label);
 
-// action is a button that changes something. It is disabled for a user who may only read.
-export const action = (view, label, onclick, tone) => h("button", {
-  type: "button", class: tone, onclick, disabled: view.read_only, title: view.read_only && "You are not one of the admin users.",
-}, label);
+// action is a button that changes something. It is disabled if there is a denial, which says why.
+export const action = (denial, label, onclick, tone) => h("button", { type: "button", class: tone, onclick, disabled: Boolean(denial), title: denial }, label);
 
 // heading is the top of a page. trail lists the pages above it as [label, address].
 export const heading = ({ trail = [], title, badges, actions }) => h("div.heading", {},
