@@ -137,6 +137,7 @@ func (c *Checker) markFinished(m *message, a *arrival) {
 // client's state file has no known time. It therefore counts as the latest delivery only if
 // no other is known.
 func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker int, e *history.Event) {
+	mayHoldOlder := d.consumes > 1 || d.consumes == 1 && d.by == by && maybeSameBroker(broker, d.broker)
 	d.consumes++
 	if by.index < maxConsumers {
 		d.seenBy |= 1 << by.index
@@ -169,6 +170,7 @@ func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker i
 	}
 	d.by, d.broker, d.deliveredAt, d.attempts = by, broker, came, int32(e.Attempts)
 	d.finished, d.requeuedAt, d.due, d.staleRequeueBy, d.staleFinishBy, d.certainty = 0, 0, 0, nil, nil, unsettled
+	d.mayHoldOlder, d.ignored = mayHoldOlder, false
 }
 
 // recordResponse records that a consumer is about to finish, requeue or touch a message. The
@@ -214,9 +216,13 @@ func (c *Checker) recordResponse(e *history.Event) error {
 		} else if e.Ev == history.Finish {
 			d.staleFinishBy = by
 		}
+	case e.Ev == history.Finish && d.by == by && d.ignored && d.mayHoldOlder: // The finish is for an older delivery, so the lease of this one may run on.
+		c.markFinished(m, &m.arrivals[s.slot])
 	case e.Ev == history.Finish:
 		c.finish(m, d, s, by, e)
 	case d.by != by: // Another consumer holds the message now.
+	case e.What == history.NoteForgot:
+		d.ignored = true
 	case e.Ev == history.Touch && !maybeSameBroker(c.run.brokers.of(e.Target), d.broker): // The touch is for an older delivery.
 	case e.Ev == history.Touch:
 		s.worksUntil = e.T + c.run.lease()

@@ -55,6 +55,7 @@ const maxPositions = 64
 //
 //   - The consumer requeued the message.
 //   - The lease expired before the finish, or before a slow broker took it. Each touch renews the lease.
+//     The finish of an older delivery does not end the lease of one that the consumer ignores.
 //   - The consumer, the delivering broker, their link or the leader was disrupted after the
 //     delivery, or the leader changed, so the finish may have been lost or not yet durable.
 //   - The partition was reassigned. commit-monotonic checks the new starting offset.

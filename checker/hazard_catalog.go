@@ -119,7 +119,7 @@ type Hazard struct {
 	Tested   bool   `json:"tested"`             // whether the history shows it
 	Count    int64  `json:"count,omitempty"`    // how often it occurred
 	Unserved int64  `json:"unserved,omitempty"` // for long-outage, the longest time in which no publish was acknowledged, in ns
-	Limit    string `json:"limit,omitempty"`    // why hazards: all does not require it: the world cannot produce it, or the system is documented not to survive it
+	Limit    string `json:"limit,omitempty"`    // why hazards: all does not require it: the world cannot produce it, or the vendor disclaims it
 	Why      string `json:"why,omitempty"`      // for replica-read, why a run that tried to test it did not
 }
 

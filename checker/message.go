@@ -97,6 +97,8 @@ type delivery struct {
 	staleRequeueBy *consumer // Consumer that sent REQ for an older delivery. The broker may apply that REQ to a newer one.
 	staleFinishBy  *consumer // Consumer that sent FIN for an older delivery. The broker may apply that FIN to a newer one.
 	certainty      certainty
+	mayHoldOlder   bool // The consumer may also have an older delivery from the same broker.
+	ignored        bool // The consumer has said that it will never answer the delivery.
 	late           bool // The delivery may have been sent before the previous one but read after it.
 	requeuedLate   bool // The previous delivery was requeued late, which may cause one more redelivery.
 }

@@ -45,7 +45,8 @@ func declareMessageOrdering() declaration {
 //
 //   - A message that first arrives with attempts > 1, if there was a disruption since
 //     shortly before it was sent. An earlier delivery never reached a handler, so its order
-//     is unknown. With OrderUndisturbed this holds for any value of attempts.
+//     is unknown. With OrderUndisturbed this holds for any value of attempts, but a message that
+//     was sent while the channel had no connection needs a disruption after a consumer has connected.
 //   - A message that first arrives with attempts > 1, if a broker that the workload needs has waited
 //     for CPU since it was sent. The consumer may have given up the request that the first delivery answered.
 //   - With Config.RevivesConsumers, a message that first arrives with attempts > 1 while a broker
@@ -110,7 +111,7 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, by *consumer, conn
 	overtaken := m.acked > 0 && m.ackedAt < o.newest
 	o.newest = max(o.newest, m.firstUnrefusedTry())
 	if e.Attempts > 1 || p.run.cfg.Order == OrderUndisturbed {
-		excused := p.run.onStream(s, conn, sent-failoverLag, anyDisruption) | messageTimeout.when(p.run.leaseOver(sent, e.T))
+		excused := p.mayHaveMoved(sent, s, conn, e)
 		if e.Attempts > 1 {
 			excused |= p.run.onWorkload.since(sent, cpuStarved)
 		}
@@ -144,6 +145,15 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, by *consumer, conn
 	if begun := m.firstUnrefusedTry(); begun > o.attempted {
 		o.latest, o.attempted, o.broker, o.delivered = m.messageID, begun, conn.broker, e.T
 	}
+}
+
+// mayHaveMoved returns the causes for which a delivery before e may have been lost.
+func (p *messageOrdering) mayHaveMoved(sent int64, s *stream, conn *connection, e *history.Event) excuseCause {
+	leasedFrom, disruptedFrom := sent, sent-failoverLag
+	if connected, wasUnread := s.unreadUntil(sent); wasUnread && e.Attempts == 1 {
+		leasedFrom, disruptedFrom = connected, connected+1
+	}
+	return p.run.onStream(s, conn, disruptedFrom, anyDisruption) | messageTimeout.when(p.run.leaseOver(leasedFrom, e.T))
 }
 
 // revivedSince returns rejoining if a broker that had served a consumer of s was rejoining its

@@ -43,7 +43,7 @@ func (c *Checker) recordClientStart(e *history.Event) {
 	}
 	if by := c.run.consumerByName[e.Src]; by != nil {
 		by.connections, by.connected, by.credit = nil, 0, credit{}
-		by.present, by.announced = true, true
+		by.present, by.announced, by.startedAt = true, true, e.T
 		by.heldUntil = min(by.heldUntil, e.T)
 		for _, s := range by.streams {
 			s.absent = false
@@ -66,6 +66,7 @@ func (c *Checker) recordConnected(e *history.Event) {
 			if s.firstReader == 0 {
 				s.firstReader = e.T + 1
 			}
+			c.run.recordReader(s, by)
 		}
 	}
 	if p := c.run.producerByName[e.Src]; p != nil {

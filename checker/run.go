@@ -94,9 +94,12 @@ type stream struct {
 	absentDuring   [2]int64 // Interval in which the ephemeral channel did not exist.
 
 	firstReader int64 // Time when the first consumer connected, plus 1; 0 if unknown.
+	lastReader  int64 // Time when a consumer last connected, plus 1; 0 if none has.
 	pausedAt    int64 // Start time of the channel's own pause, plus 1; 0 if not paused.
 	emptiedAt   int64 // Time when all the channel's messages were last discarded, plus 1; 0 if never.
 	emptiedFrom int64 // Earliest time at which that can have happened.
+
+	unread timeline // When the channel surely had no connection.
 
 	pauses   []*excuse  // The excuses of the consumers' connections while the channel is paused.
 	settling []settling // Consumers' FINs that do not count as durable yet (see settleTime), oldest first.
@@ -121,6 +124,7 @@ type consumer struct {
 	index     int          // Index in run.consumers.
 	streams   []*stream    // Channels that the consumer reads; usually one.
 	killed    bool         // The process was killed and has not consumed since.
+	startedAt int64        // Time of the latest start of the process; 0 if unknown.
 	heldUntil int64        // Time until which the harness has kept the consumer from answering; never while it still does.
 	hungUp    int64        // Time when the consumer last closed a connection deliberately.
 	ready     int64        // Highest RDY count that the consumer uses; 0 if unknown.
