@@ -22,6 +22,7 @@ type Diagnosis struct {
 	Broker   string   // the broker that did not come back; "" for other violations
 	Log      []string // the last lines of that broker's log
 	Remedies []string // the settings that are known to lose messages, each with its remedy
+	Doubt    string   // how the run's disk may have caused the failure; "" if it cannot have
 
 	Operations []string // the broker's last file operations up to the fault; see FileTrial.Before
 }
@@ -37,7 +38,7 @@ func (r *Run) Explain(plan scenarios.Plan, verdict checker.Verdict, walk func(fu
 	if !failed || simulated && len(plan.Episodes) == 0 || plan.Target.Kind == "" || check.IsProperty(slug) {
 		return
 	}
-	seen := &runEvents{plan: plan}
+	seen := &runEvents{plan: plan, mayMissSyncs: plan.MayMissSyncs(r.World)}
 	if seen.read(walk, r.Calls) != nil {
 		return
 	}
@@ -52,7 +53,7 @@ func (r *Run) Explain(plan scenarios.Plan, verdict checker.Verdict, walk func(fu
 			x.Headline = r.service(verdict).Sentence(check.Violation(v.Violation))
 		default:
 			d = f.diagnose(r.FileTrial)
-			x.Headline, x.Hints = d.Sentence, d.Remedies
+			x.Headline, x.Hints, x.Doubt = d.Sentence, d.Remedies, d.Doubt
 		}
 		if i == 0 {
 			r.Diagnosis = d
@@ -85,6 +86,8 @@ type runEvents struct {
 	effective []effectiveFault
 	lives     []history.Event // the notes about the starts and ends of brokers
 	watch     SuspectWatch
+
+	mayMissSyncs bool // see scenarios.Plan.MayMissSyncs
 }
 
 func (r *runEvents) read(walk func(func(*history.Event) error) error, calls map[int]string) error {
@@ -153,11 +156,16 @@ func (f *brokerFailure) diagnose(trial *FileTrial) *Diagnosis {
 		}
 	case checker.NoDataLoss, checker.LastValue:
 		d.Remedies = f.plan.Target.LossySettings(f.outage())
+		if f.mayMissSyncs && d.Remedies == nil && f.outage() >= target.PowerWasLost {
+			d.Doubt = unseenSyncs
+		}
 	}
 	d.Sentence = who + " " + harm + " " + f.circumstances() + "."
 	trial.blame(d, who, harm)
 	return d
 }
+
+const unseenSyncs = "The FUSE disk of this run does not see the calls sync and syncfs. If the broker relies on them, that may be the cause; test it from a system file with --world process, where Pestle honours them."
 
 // harms holds what a broker does if it violates a property, or one cause of it.
 var harms = map[string]string{
@@ -340,6 +348,9 @@ func (d *Diagnosis) lines() (text string) {
 	}
 	for _, remedy := range d.Remedies {
 		text += labelled("hint", remedy)
+	}
+	if d.Doubt != "" {
+		text += labelled("hint", d.Doubt)
 	}
 	return text
 }

@@ -138,6 +138,20 @@ func TestALossySettingIsNamedOnlyAfterAFaultThatItCannotSurvive(t *testing.T) {
 	}
 }
 
+func TestALossOnTheFUSEDiskNamesSyncfs(t *testing.T) {
+	for _, c := range []struct {
+		appendfsync, model string
+		named              bool
+	}{{"always", faults.ModelTotal, true}, {"always", "", false}, {"everysec", faults.ModelTotal, false}} {
+		run, _ := newBrokerCase("redis", map[string]string{"appendfsync": c.appendfsync}).ack(2, "producer-1-1").
+			fault(3, faults.Fault{Kind: faults.PowerLoss, Model: c.model}).
+			fails(checker.NoDataLoss, checker.Violation{T: 9 * second, ID: "producer-1-1"})
+		if lines := run.Diagnosis.lines(); strings.Contains(lines, "syncfs") != c.named {
+			t.Errorf("appendfsync=%s and the model %q: %q", c.appendfsync, c.model, lines)
+		}
+	}
+}
+
 func TestThePageQuotesTheLogOnceAndWarnsAfterTheCause(t *testing.T) {
 	c := newBrokerCase("redis", nil).outage(2, faults.PowerLoss).note(4, history.NoteExited, badFile).note(5, history.NoteExited, strings.ReplaceAll(badFile, "17", "18"))
 	run, verdict := c.fails(checker.ComesBack, checker.Violation{T: 4 * second, Code: "broker-exited", Detail: "broker-1 exited: " + badFile})

@@ -20,6 +20,7 @@ type Explanation struct {
 	Code     string         `json:"code"`               // code of the cause of the violation that was examined
 	Headline string         `json:"headline,omitempty"` // how a real broker failed, in one sentence
 	Hints    []string       `json:"hints,omitempty"`    // the settings that are known to lose messages, each with its remedy
+	Doubt    string         `json:"doubt,omitempty"`    // how a limit of the run's disk may have caused the harm
 	Suspects []NamedSuspect `json:"suspects,omitempty"` // the faults and episodes that may have done the harm, the most likely first; at most 10
 	Unlisted int            `json:"unlisted,omitempty"` // number of further suspects
 	Others   []Suspect      `json:"others,omitempty"`   // the faults and episodes that did the same harm elsewhere in the run; each is the only suspect of another violation
@@ -182,6 +183,9 @@ func (x *Explanation) Lines() (lines [][2]string) {
 	}
 	for _, hint := range x.Hints {
 		lines = append(lines, [2]string{"hint", hint})
+	}
+	if x.Doubt != "" {
+		lines = append(lines, [2]string{"hint", x.Doubt})
 	}
 	return lines
 }

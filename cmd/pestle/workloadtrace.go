@@ -25,6 +25,7 @@ func traceCommand() *cobra.Command {
 	flags.StringVar(&launcher.Instance, "instance", "", "name of the process in the plan")
 	flags.StringVar(&launcher.Service, "service", "", "name that all instances of the program share")
 	flags.StringVar(&launcher.Files, "files", "", "report only the file operations in this directory")
+	flags.BoolVar(&launcher.OnlySyncs, "only-syncs", false, "of the file operations, report only sync and syncfs")
 	flags.StringVar((*string)(&launcher.Clock), "clock", "", "lead or follow the run's clock, which skips idle time")
 	flags.BoolVar(&launcher.ClockOnly, "clock-only", false, "report no reads and writes")
 	flags.StringVar(&launcher.ClockDir, "clock-dir", "", "directory of the clock's socket, if it is not --dir")

@@ -25,6 +25,8 @@ type Options struct {
 	Args     []string // the program's command, which must not be empty
 	Files    string   // if set, only the file operations in this directory are reported
 
+	OnlySyncs bool // of those operations, only sync and syncfs are reported
+
 	Clock     ClockRole
 	ClockOnly bool   // the program is no instance of the service under test, so its calls are not reported
 	ClockDir  string // the directory of the clock's socket, if that is not Dir

@@ -37,8 +37,8 @@ var fileCalls = map[int64]handler{
 	unix.SYS_SPLICE:          copiesFile(0, 2, 3, 4),
 	unix.SYS_SYNC_FILE_RANGE: (*service).enterSyncRange,
 	unix.SYS_MSYNC:           (*service).enterSyncMapping,
-	unix.SYS_SYNC:            (*service).enterSyncAll,
-	unix.SYS_SYNCFS:          (*service).enterSyncAll,
+	unix.SYS_SYNC:            (*service).enterSyncFileSystem,
+	unix.SYS_SYNCFS:          (*service).enterSyncFileSystem,
 	unix.SYS_IO_SUBMIT:       (*service).enterSyncAll,
 	unix.SYS_FSYNC:           usesFile(filepoint.Sync, 0),
 	unix.SYS_FDATASYNC:       usesFile(filepoint.Sync, 0),
@@ -132,6 +132,10 @@ func (s *service) enterSyncMapping(th *thread, args arguments) {
 // enterSyncAll handles a call that may sync any file.
 func (s *service) enterSyncAll(th *thread, _ arguments) {
 	s.askAboutFile(th, Event{FileOp: filepoint.SyncAll, Target: "."})
+}
+
+func (s *service) enterSyncFileSystem(th *thread, _ arguments) {
+	s.askAboutFile(th, Event{FileOp: filepoint.SyncAll, Target: ".", SyncsFileSystem: true})
 }
 
 // writesFile handles a write whose offset and flags, if it has them, are in the given arguments.

@@ -25,7 +25,7 @@ import (
 const gateVariable = "PESTLE_TRACE_GATE"
 
 // The bits of the byte that opens the gate. They say which filters the program gets.
-const serviceFilter, clockFilter, fileTimeFilter, fileFilter = 1, 2, 4, 8
+const serviceFilter, clockFilter, fileTimeFilter, fileFilter, syncFilter = 1, 2, 4, 8, 16
 
 const traceOptions = unix.PTRACE_O_EXITKILL | unix.PTRACE_O_TRACESECCOMP | unix.PTRACE_O_TRACESYSGOOD |
 	unix.PTRACE_O_TRACECLONE | unix.PTRACE_O_TRACEFORK | unix.PTRACE_O_TRACEVFORK | unix.PTRACE_O_TRACEEXEC
@@ -87,6 +87,9 @@ func installFilters(filters byte) error {
 	}
 	if filters&fileFilter != 0 {
 		rules = append(rules, fileRules()...)
+	}
+	if filters&syncFilter != 0 {
+		rules = append(rules, seccomp.Rule{Call: unix.SYS_SYNC}, seccomp.Rule{Call: unix.SYS_SYNCFS})
 	}
 	if filters&clockFilter != 0 {
 		rules = append(rules, clockRules()...)
@@ -192,7 +195,10 @@ func (t *tracer) prepare(o Options, harness *net.UnixConn) (filters byte, err er
 
 // callFilter returns the filter for the calls that the harness is told about.
 func (o Options) callFilter() byte {
-	if o.Files != "" {
+	switch {
+	case o.OnlySyncs:
+		return syncFilter
+	case o.Files != "":
 		return fileFilter
 	}
 	return serviceFilter

@@ -73,11 +73,12 @@ type Event struct {
 	Handle     string // a path of the descriptor's file that is valid while the thread waits, or ""
 	Offset     int64  // of a write that is Paged; for ftruncate, the new size
 
-	Divisible      bool // the write can be shortened
-	Appends, Syncs bool // the write's own flags ask for that
-	OnlyWritesBack bool // the sync makes nothing durable
-	IsHint         bool // the sync waits for nothing, so the next one reports its failure too
-	OnMessages     bool // the file holds the workload's messages, has held them, or is about to
+	Divisible       bool // the write can be shortened
+	Appends, Syncs  bool // the write's own flags ask for that
+	OnlyWritesBack  bool // the sync makes nothing durable
+	SyncsFileSystem bool // the call is sync or syncfs
+	IsHint          bool // the sync waits for nothing, so the next one reports its failure too
+	OnMessages      bool // the file holds the workload's messages, has held them, or is about to
 }
 
 // Verb says what an Order asks for.

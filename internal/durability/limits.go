@@ -26,7 +26,7 @@ var BrokerDisk = Implementation{name: "broker's disk", lacks: callsBeyondTheBrok
 // FUSE is the file system of package faults/disk/mount, with a power loss that has a model.
 var FUSE = Implementation{
 	name:  "FUSE disk",
-	lacks: map[Call]string{SyncFileSystem: "The FUSE disk does not see `sync` or `syncfs`, so a broker that relies on them fails although it is correct. Test such a broker without a `model`."},
+	lacks: map[Call]string{SyncFileSystem: "The kernel does not pass `sync` or `syncfs` to the FUSE disk. With `--world process`, Pestle traces a system file's broker for those calls, and honours them for all but writes to mapped memory. Elsewhere a loss names them as a possible cause."},
 	keeps: map[string]string{
 		"truncate":                          "On the FUSE disk, a truncation is durable at once. It does not sync the data before the cut, so the file can become shorter still.",
 		"append B, append C with RWF_DSYNC": "The kernel passes such a write to the FUSE disk with a sync of the whole file.",

@@ -29,6 +29,8 @@ type filePoints struct {
 	arrived []*heldCall // the calls that the state machine has yet to see
 	current *heldCall   // the call that it is handling
 	held    []*heldCall // the calls that it has seen
+
+	followsSyncs bool // see runner.followsSyncs
 }
 
 // heldCall is a file operation before which a broker waits.
@@ -52,7 +54,8 @@ func (l *runner) cannotTrace() string {
 
 // listenToTracers prepares for traced brokers, if the plan needs them.
 func (l *runner) listenToTracers() (err error) {
-	if slices.ContainsFunc(l.Plan.Faults, faults.Fault.AtFilePoint) && l.cannotTrace() == "" {
+	l.files.followsSyncs = l.followsSyncs()
+	if l.files.followsSyncs || slices.ContainsFunc(l.Plan.Faults, faults.Fault.AtFilePoint) && l.cannotTrace() == "" {
 		l.files.watcher, err = fileops.Listen(l.Dir, l.answerCall)
 	}
 	return err
@@ -60,7 +63,10 @@ func (l *runner) listenToTracers() (err error) {
 
 // traceNextStart says whether a broker that is about to start runs under the tracer.
 func (l *runner) traceNextStart(broker string, traced bool) {
-	if l.files.watcher != nil {
+	switch {
+	case l.files.followsSyncs && !traced:
+		l.Host.(SyncTracer).TraceSyncs(broker)
+	case l.files.watcher != nil:
 		l.Host.(FileTracer).TraceFiles(broker, traced)
 	}
 }
@@ -86,6 +92,9 @@ func (l *runner) answerCall(c fileops.Call) fileops.Answer {
 // continueFailure answers a call at which no fault starts. It runs outside the main loop.
 func (l *runner) continueFailure(c fileops.Call) fileops.Answer {
 	answer := l.files.gate.Answer(c)
+	if answer == fileops.Proceed {
+		l.honourSync(c)
+	}
 	if answer != fileops.Proceed && c.OnMessages() {
 		l.post(func() {
 			for _, f := range l.activeFaults {
@@ -118,7 +127,7 @@ func (l *runner) handleCalls() {
 	}
 	p.arrived = nil
 	p.gate.Await(l.machine.FilePoints())
-	p.watcher.Mute(p.gate.Idle())
+	p.watcher.Mute(p.gate.Idle() && !p.followsSyncs)
 	p.releaseCalls()
 }
 

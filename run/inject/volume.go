@@ -227,6 +227,16 @@ func (v *Volume) EndSetup() error {
 	return err
 }
 
+// SyncFUSE does for the fault-injecting file system, if it is mounted, what syncfs does for any other.
+func (v *Volume) SyncFUSE() error {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.over == nil {
+		return nil
+	}
+	return v.over.Sync()
+}
+
 // Idle records whether the broker is down. While it is, disk faults do not block file
 // operations, which would keep a killed broker from exiting. v may be nil.
 func (v *Volume) Idle(idle bool) {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -26,7 +27,8 @@ func TestMain(m *testing.M) {
 	durability.PerformIfChild()
 	switch args := append(os.Args[1:], ""); args[0] {
 	case "workload":
-		fmt.Println(tracer.Run(context.Background(), tracer.Options{Dir: args[3], Instance: args[5], Files: args[7], Args: os.Args[10:]}))
+		command := os.Args[slices.Index(os.Args, "--")+1:]
+		fmt.Println(tracer.Run(context.Background(), tracer.Options{Dir: args[3], Instance: args[5], Files: args[7], OnlySyncs: args[8] == "--only-syncs", Args: command}))
 		os.Exit(127)
 	case "broker":
 		runScript(args[1])
@@ -150,6 +152,7 @@ func must[T any](value T, err error) T {
 // broker is a script under a tracer. Its data directory begins with the file "old", which holds 0123.
 type broker struct {
 	runDir, data string
+	onlySyncs    bool
 
 	mu      sync.Mutex
 	process *os.Process
@@ -172,7 +175,11 @@ func (b *broker) run(t *testing.T, script string, decide func(Call) Answer) stri
 func (b *broker) runCommand(t *testing.T, command []string, decide func(Call) Answer) string {
 	w := must(Listen(b.runDir, decide))
 	self := must(os.Executable())
-	args := Traced(systems.Command{Args: command}, self, b.runDir, "broker-1").Args
+	trace := Traced
+	if b.onlySyncs {
+		trace = TracedSyncs
+	}
+	args := trace(systems.Command{Args: command}, self, b.runDir, "broker-1").Args
 	var output strings.Builder
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	cmd.Dir = b.data

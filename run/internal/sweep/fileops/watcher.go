@@ -17,6 +17,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 
@@ -31,6 +32,8 @@ type Call struct {
 	Broker string
 	Op     filepoint.Op
 	Path   string // relative to the broker's data directory
+
+	SyncsFileSystem bool // the call is sync or syncfs
 
 	event tracer.Event
 }
@@ -68,8 +71,17 @@ func (a Answer) Evidence() string {
 
 // Traced returns a broker's command under a tracer that reports to the Watcher of a run directory.
 func Traced(c systems.Command, pestle, runDir, broker string) systems.Command {
-	launcher := []string{pestle, "workload", "trace", "--dir", socketDir(runDir), "--instance", broker, "--files", rundir.Data(runDir, broker), "--"}
-	c.Args = append(launcher, c.Args...)
+	return underTracer(c, pestle, runDir, broker)
+}
+
+// TracedSyncs is like Traced, but the broker is held only before sync and syncfs.
+func TracedSyncs(c systems.Command, pestle, runDir, broker string) systems.Command {
+	return underTracer(c, pestle, runDir, broker, "--only-syncs")
+}
+
+func underTracer(c systems.Command, pestle, runDir, broker string, flags ...string) systems.Command {
+	launcher := []string{pestle, "workload", "trace", "--dir", socketDir(runDir), "--instance", broker, "--files", rundir.Data(runDir, broker)}
+	c.Args = slices.Concat(launcher, flags, []string{"--"}, c.Args)
 	if c.User != nil { // the tracer changes the user itself
 		c.Env = append([]string{tracer.AsUser(*c.User)}, c.Env...)
 		c.User = nil
@@ -133,7 +145,7 @@ func (w *Watcher) serve(ctx context.Context, conn net.Conn) {
 			w.untraced = fmt.Errorf("the file operations of %s cannot be traced: %s", hello.Instance, e.Data)
 			w.mu.Unlock()
 		case tracer.FileCall:
-			answer := w.decide(Call{Broker: hello.Instance, Op: e.FileOp, Path: e.Target, event: e})
+			answer := w.decide(Call{Broker: hello.Instance, Op: e.FileOp, Path: e.Target, SyncsFileSystem: e.SyncsFileSystem, event: e})
 			if answer != Hold {
 				_, err = conn.Write(tracer.Order{Verb: answer.verb, TID: e.TID, Errno: int(answer.errno)}.Encode())
 			}

@@ -3,6 +3,7 @@ package fileops
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -130,5 +131,18 @@ func TestCallsOnFilesThatHoldMessages(t *testing.T) {
 		if got := strings.Join(calls, "; "); got != want {
 			t.Errorf("%s\n got %s\nwant %s", script, got, want)
 		}
+	}
+}
+
+func TestOnlySyncsOfTheFileSystemAreReportedOnRequest(t *testing.T) {
+	b := newBroker(t)
+	b.onlySyncs = true
+	var seen []bool
+	b.run(t, "create a; write x; fsync; syncfs", func(c Call) Answer {
+		seen = append(seen, c.SyncsFileSystem)
+		return Proceed
+	})
+	if !slices.Equal(seen, []bool{true}) {
+		t.Errorf("the reported calls sync the file system: %v, want one that does", seen)
 	}
 }
