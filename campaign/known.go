@@ -49,11 +49,11 @@ func matchKnownBugs(dir string, run reports.Run, plan scenarios.Plan, verdict ch
 		for _, v := range all {
 			byCode[v.Code] = append(byCode[v.Code], known.Violation{
 				Property: p.Slug, Code: v.Code, Detail: v.Detail, At: v.T, Acked: times.acked[v.ID],
-				Traits: traitsOf(plan, v.Topic), ConsumerMade: times.consumerMade[v.ID],
+				Topic: v.Topic, Traits: traitsOf(plan, v.Topic), ConsumerMade: times.consumerMade[v.ID],
 			})
 		}
 		for _, code := range slices.Sorted(maps.Keys(byCode)) {
-			if bug, ok := seen.Match(byCode[code]); ok {
+			for _, bug := range seen.MatchEach(byCode[code]) {
 				matches = append(matches, reports.KnownBug{Property: p.Slug, Code: code, Bug: bug})
 			}
 		}

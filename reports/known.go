@@ -17,7 +17,7 @@ type KnownBug struct {
 	Bug      known.Bug `json:"bug"`
 }
 
-// KnownBugOf returns the ID of the known bug that the violations with a cause match, or "".
+// KnownBugOf returns the ID of the first known bug that the violations with a cause match, or "".
 func (r Run) KnownBugOf(property, code string) string {
 	for _, k := range r.KnownBugs {
 		if k.Property == property && k.Code == code {
@@ -61,7 +61,7 @@ func (r Run) knownView(verdict checker.Verdict) (view knownView) {
 func (s *summary) knownBugs() (text string) {
 	view := s.run.knownView(s.verdict)
 	for _, bug := range view.Bugs {
-		text += labelled("known bug", bug.ID+": "+bug.Title) + verbatim("", bug.Link())
+		text += labelled("known bug", bug.ID+": "+bug.Title) + verbatim("", bug.Link()) + verbatim("", "to leave out its trigger: "+bug.Switch())
 	}
 	if sentence := cmp.Or(view.New, view.Unlisted); sentence != "" {
 		text += labelled("unmatched", sentence)

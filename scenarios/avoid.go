@@ -20,11 +20,11 @@ func avoidanceKeys() []form.Key {
 	return []form.Key{
 		{Path: avoidableKey, Shape: form.List, Hi: maxOmissions, About: "Known triggers of failures that the scenario tests, unless the key avoid leaves them out."},
 		{Path: "avoidable[].name", Shape: form.Slug, Required: true, About: "The name of the trigger, for the key avoid."},
-		{Path: "avoidable[].reason", Shape: form.Text, Hi: maxReason, Required: true, About: "What is then left out and why, in full sentences."},
+		{Path: "avoidable[].reason", Shape: form.Text, Hi: maxReason, Required: true, About: "What is then left out and why, in full sentences. If they name known bugs in parentheses, the entry replaces Pestle's own way to avoid those."},
 		{Path: "avoidable[].groups", Shape: form.Slugs, Hi: maxOmissions, About: "The fault groups that no seed then runs."},
 		{Path: "avoidable[].sets", Shape: form.Any, Form: "a mapping of key paths to values", About: "The keys that take the trigger out, with paths as for --set. A --set flag overrides them. The patterns of files.skip and the conditions of workload.topics_with add up over the entries."},
 		omittedPartsKey(avoidableKey),
-		{Path: avoidKey, Shape: form.Slugs, Hi: maxOmissions, About: "The entries of avoidable to leave out, or all, which every scenario accepts. The plan and the verdict name each one. This key is meant for --set."},
+		{Path: avoidKey, Shape: form.Slugs, Hi: maxOmissions, About: "The triggers to leave out: entries of avoidable, known bugs of the system, or all, which every scenario accepts. The plan and the verdict name each one. This key is meant for --set."},
 	}
 }
 
@@ -45,7 +45,7 @@ func (s Scenario) withAvoidance(root *form.Node) (Scenario, error) {
 		}
 		names = append(names, name)
 		r.checkAvoidable(at, item.At("sets"))
-		if !slices.Contains(avoided, name) && !slices.Contains(avoided, everyTrigger) {
+		if !slices.ContainsFunc(avoided, func(word string) bool { return selectsEntry(word, name, r.Text(at+".reason")) }) {
 			continue
 		}
 		for _, group := range r.List(at+".groups", nil) {
@@ -56,12 +56,22 @@ func (s Scenario) withAvoidance(root *form.Node) (Scenario, error) {
 			}
 			s.avoidedGroups = append(s.avoidedGroups, group)
 		}
-		s.knownOmissions = append(s.knownOmissions, Omission{Name: name, Reason: r.Text(at + ".reason"), Switch: "run without the key " + avoidKey})
+		s.knownOmissions = append(s.knownOmissions, avoidedOmission(name, r.Text(at+".reason")))
 	}
+	names = distinct(append(names, s.knownBugs()...))
 	for _, name := range without(avoided, names...) {
-		r.Fail(avoidKey, "names %q, which the scenario does not list as avoidable%s allowed: %s", name, form.OrSemicolon(form.DidYouMean(name, names)), strings.Join(names, ", "))
+		r.Fail(avoidKey, "names %q, which is no known bug of the system and no entry of avoidable%s allowed: %s", name, form.OrSemicolon(form.DidYouMean(name, names)), strings.Join(names, ", "))
 	}
 	return s, r.Err
+}
+
+// selectsEntry reports whether a word of the key avoid stands for an entry of avoidable.
+func selectsEntry(word, name, reason string) bool {
+	return word == name || word == everyTrigger || namesBug(reason, word)
+}
+
+func avoidedOmission(name, reason string) Omission {
+	return Omission{Name: name, Reason: reason, Switch: "run without the key " + avoidKey}
 }
 
 // checkAvoidable checks that an entry of avoidable says how its trigger is avoided.

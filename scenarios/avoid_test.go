@@ -1,11 +1,13 @@
 package scenarios
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"pestle/faults"
 	"pestle/internal/testsize"
+	"pestle/systems/target"
 )
 
 const withAvoidable = `
@@ -72,5 +74,91 @@ func TestTheSkippedTrialsOfAllAvoidedTriggersAddUp(t *testing.T) {
 	}
 	if got := s.files().Skip; len(got) != 2 {
 		t.Errorf("the patterns are %q, want one for each entry", got)
+	}
+}
+
+// describeTriggers lists what the plans of some seeds do to the brokers, and what they omit.
+func describeTriggers(t *testing.T, lines, avoid string) (words []string) {
+	s := mustParse(t, lines, "avoid="+avoid)
+	s.unprivileged = false
+	for seed := range uint64(3) {
+		plan := expand(t, s.In(WorldProcess), seed+1)
+		for _, f := range plan.Faults {
+			if f.OnBroker() {
+				words = append(words, string(f.Kind), string(f.Kind)+"/"+f.Model+f.Action)
+			}
+		}
+		for _, o := range plan.Omissions {
+			words = append(words, "omits:"+o.Name)
+		}
+		for _, topic := range plan.Workload.Topics {
+			words = append(words, topic.Traits()...)
+		}
+		if plan.Files != nil {
+			words = append(words, strings.Fields(strings.Join(plan.Files.Skip, " "))...)
+		}
+		words = append(words, "bindings="+plan.Target.Settings["bindings"])
+	}
+	return words
+}
+
+func TestAvoidLeavesOutKnownBugsInAnyScenario(t *testing.T) {
+	const (
+		redis    = "target: {kind: redis}\n"
+		lostSync = "faults: [{kind: fsync-error, target: broker, count: 1, for: 1s}, {kind: power-loss, target: broker, for: 1s}]"
+	)
+	for _, c := range []struct{ lines, avoid, has, lacks string }{
+		{redis, "[]", "fsync-error power-loss/posix", "omits:redis-failed-sync"},
+		{redis, "all", "power-loss/total omits:redis-failed-sync omits:redis-torn-write", "fsync-error power-loss/posix omits:redis-directory-sync"},
+		{redis, "redis-torn-write", "fsync-error omits:redis-torn-write", "power-loss/posix omits:redis-failed-sync"},
+		{redis + lostSync, "all", "power-loss/untorn", "fsync-error power-loss/"},
+		{redis + "faults: [{kind: fsync-error, target: broker, count: 1, for: 1s}]", "all", "fsync-error", "omits:redis-failed-sync"},
+		{redis + "episodes: [{blow: power-loss, model: posix}, {blow: stop}]", "all", "stop omits:redis-torn-write", "power-loss"},
+		{redis + "faults: files", "all", "torn-write omits:redis-torn-transaction", "omits:redis-failed-sync"},
+		{redis + lostSync + "\navoidable: [{name: mine, reason: No sync fails (redis-failed-sync)., sets: {faults.0.chance: 0%}}]", "redis-failed-sync", "power-loss omits:mine", "fsync-error omits:redis-failed-sync"},
+		{"target: {kind: beanstalkd}", "all", "power-loss/ kill", "fsync-error disk-full disk-write-short power-loss/total"},
+		{"target: {kind: rabbitmq}", "[]", "fsync-error power-loss/total", "bindings=flushed"},
+		{"target: {kind: rabbitmq}", "all", "power-loss/ bindings=flushed", "fsync-error power-loss/total"},
+		{"target: {kind: nats, nodes: 3}\nworkload: {topics: 20}\nfaults: []", "all", "retention=limits", "retention=interest"},
+		{"target: {kind: nats, nodes: 3, version: 2.11.0}", "all", "partition", "omits:nats-stuck-catchup"},
+	} {
+		words := describeTriggers(t, c.lines, c.avoid)
+		missing := without(strings.Fields(c.has), words...)
+		unwanted := without(strings.Fields(c.lacks), without(strings.Fields(c.lacks), words...)...)
+		if len(missing)+len(unwanted) > 0 {
+			t.Errorf("%s\nwith avoid=%s lacks %v, and has %v", c.lines, c.avoid, missing, unwanted)
+		}
+	}
+}
+
+func TestStaticTriggersNameRealPartsFaultsAndTrials(t *testing.T) {
+	parts := slices.Concat(partNames(), secondBlows(), []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal})
+	for _, kind := range target.Kinds() {
+		for _, trigger := range target.TriggersOf(kind.Name) {
+			if wrong := without(trigger.Parts, parts...); len(wrong) > 0 || len(trigger.Reason) > maxReason {
+				t.Errorf("%s has the unknown parts %v, or its reason is too long", trigger.Bug, wrong)
+			}
+			for word := range strings.FieldsSeq(trigger.Faults + " " + strings.Join(trigger.Needs, " ")) {
+				name, _, _ := strings.Cut(word, "/")
+				if !slices.ContainsFunc(faults.Kinds(), func(spec faults.Spec) bool { return string(spec.Kind) == name }) {
+					t.Errorf("%s names the unknown fault %s", trigger.Bug, word)
+				}
+			}
+			if _, err := (&Files{Skip: strings.Split(trigger.Trials, ",")}).check(); err != nil && trigger.Trials != "" {
+				t.Errorf("%s: %v", trigger.Bug, err)
+			}
+		}
+	}
+}
+
+func TestStartersOmitNothing(t *testing.T) {
+	for _, kind := range target.Kinds() {
+		source, err := Draft(kind.Name, "mine")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s, err := Parse("mine.yaml", source, nil); err != nil || len(s.knownOmissions) > 0 || !s.hasHazardFaults() {
+			t.Errorf("%s omits %v; %v", kind.Name, s.knownOmissions, err)
+		}
 	}
 }

@@ -15,6 +15,7 @@ func withClient(client string) []byte {
 
 func TestClientProgramIsInThePlan(t *testing.T) {
 	source := withClient(`{command: [python3, client.py, 5], env: {A: 1}, settings: {retry: yes}, start_within: 90s}`)
+	source = append(source, "\nfaults: []\n"...)
 	s, err := Parse("/a/s.yaml", source, []string{"workload.client.env.B=x"})
 	if err != nil {
 		t.Fatal(err)

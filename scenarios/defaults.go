@@ -42,6 +42,9 @@ func (s Scenario) contradiction(path, format string, args ...any) error {
 // overrideAdvice says that the value at a path is a default and how to override it. It
 // returns "" for a value that the user wrote, and for a missing key without a default.
 func (s Scenario) overrideAdvice(path string) string {
+	if s.isDefault("faults") && strings.HasPrefix(s.file.Where[path], hazardsName) {
+		return " (the default, faults: hazards, adds this channel; list the faults to run without it)"
+	}
 	key, _ := s.file.Keys.At(form.Pattern(path))
 	if s.nearestWritten(path) == path || !s.isDefault(path) && key.Default == "" {
 		return ""

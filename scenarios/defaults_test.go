@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"pestle/checker"
@@ -21,11 +22,11 @@ func TestMinimalScenario(t *testing.T) {
 				t.Errorf("%s lacks %s, which is no key", k.Name, path)
 			}
 		}
-		if p := expand(t, s, 1); len(p.Workload.Consumers) < 2 || len(p.Phases.Quiet) < 2 || len(p.Faults) < 5 || s.Worlds[0] != WorldProcess {
+		if p := expand(t, s, 1); len(p.Workload.Consumers) < 2 || len(p.Phases.Quiet) == 0 || len(p.Episodes) < 5 || s.Worlds[0] != WorldProcess {
 			t.Errorf("%s: %d consumers, %d quiet windows, %d faults in %v", k.Name, len(p.Workload.Consumers), len(p.Phases.Quiet), len(p.Faults), s.Worlds)
 		}
 	}
-	if s, err := Parse("own.yaml", []byte("name: own\nworkload: {topic: t}\nphases: {chaos: 40s}\n"), nil); err != nil || len(expand(t, s, 1).Workload.Consumers) != 3 {
+	if s, err := Parse("own.yaml", []byte("name: own\nworkload: {topic: t}\nphases: {chaos: 40s}\n"), nil); err != nil || len(expand(t, s, 1).Workload.Consumers) != 6 {
 		t.Errorf("a scenario with a part of a workload and of phases: %v", err)
 	}
 	own := "name: own\nfaults: [{kind: stop, target: broker, for: 1s}]\n"
@@ -68,6 +69,26 @@ func TestDefaultFaultsWithConsumeAfterChaos(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("name: s\nworkload: {consume: after-chaos}\n"), nil)
 	if err != nil || slices.Contains(s.properties, checker.ConsumerProgress) || len(s.faults) == 0 {
 		t.Errorf("%d lines of faults, %v; %v", len(s.faults), s.properties, err)
+	}
+	if plan := expand(t, s.In(WorldSim), 1); !strings.Contains(kindsOnBrokers(plan), "power-loss") {
+		t.Errorf("the brokers get only %s", kindsOnBrokers(plan))
+	}
+}
+
+func TestTheDefaultFaultsAreHazards(t *testing.T) {
+	planOf := func(lines string, settings ...string) string {
+		return string(expand(t, mustParse(t, lines, settings...).In(WorldSim), 1).Canonical())
+	}
+	const listed = "episodes=[{blow: kill}]"
+	for _, c := range []struct{ name, got, want string }{
+		{"no key", planOf("about: x"), planOf("faults: hazards")},
+		{"a number of episodes", planOf("episodes: 2"), planOf("faults: hazards\nepisodes: 2")},
+		{"episodes from --set", planOf("about: x", listed), planOf("episodes: [{blow: kill}]")},
+		{"faults from --set", planOf("about: x", "faults=[]"), planOf("faults: []")},
+	} {
+		if c.got != c.want {
+			t.Errorf("%s: got\n%s\nwant\n%s", c.name, c.got, c.want)
+		}
 	}
 }
 

@@ -128,9 +128,6 @@ func (x episodeSpace) partitionNeeds(crash []faults.Kind) (list []need) {
 // powerLossModels lists the models that the system promises to survive, and the scenario does not leave out.
 func (x episodeSpace) powerLossModels() []string {
 	models := without([]string{faults.ModelTotal, faults.ModelUntorn, faults.ModelPOSIX}, x.leftOut...)
-	if x.isFragile(target.FragileTear) {
-		models = without(models, faults.ModelPOSIX)
-	}
 	if len(models) == 0 || x.isFragile(target.FragileDirectory) || x.reliesOnReplicas() || x.plainDisks {
 		return []string{""}
 	}

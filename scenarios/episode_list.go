@@ -90,6 +90,9 @@ func (s Scenario) listedEpisode(i int, load Workload) Episode {
 func (s Scenario) writeListedEpisodes(seed uint64, w *stepWriter) {
 	for i := range s.file.Count(episodesKey) {
 		e := s.listedEpisode(i, w.plan.Workload)
+		if e.hasAnyOf(s.avoided.parts) {
+			continue
+		}
 		if e.Victim == VictimConsumer {
 			w.writeHandover(e.Channel, true)
 			continue

@@ -29,7 +29,7 @@ const (
 func episodeKeys() []form.Key {
 	count := form.Key{
 		Path: episodesKey, Shape: form.Number, OrList: true, Lo: 0, Hi: maxEpisodes,
-		About: "The number of episodes that a seed draws in addition to those that test the hazards. With faults: hazards, the default is 20, or fewer for a system that restarts slowly. A scenario that lists its faults has episodes only with this key. They then run before its groups, and leave out what the seed's settings are documented not to survive. In place of the number, a list gives exactly the episodes to run, and replaces the default faults.",
+		About: "The number of episodes that a seed draws in addition to those that test the hazards. With faults: hazards, the default is 20, or fewer for a system that restarts slowly. A scenario that lists its faults has episodes only with this key. They then run before its groups, and leave out what the seed's settings are documented not to survive. In place of the number, a list gives exactly the episodes to run, and the scenario then has only the faults that it lists.",
 	}
 	return append([]form.Key{count}, listedEpisodeKeys()...)
 }
@@ -148,7 +148,7 @@ func (s Scenario) writeDrawnEpisodes(seed uint64, w *stepWriter) {
 // Only an odd seed does so, and only if the settings of both neighbours allow all that its own do.
 func (s Scenario) keepsDisksPlain(seed uint64, own episodeSpace) bool {
 	isRealCluster := clustered(s.Target) && len(s.nodes) == 1 && !worlds.IsSimulated(s.selectedWorld())
-	if own.thorough || !isRealCluster || seed%2 == 0 || own.isFragile(target.FragileTear) {
+	if own.thorough || !isRealCluster || seed%2 == 0 || slices.Contains(own.leftOut, faults.ModelPOSIX) {
 		return false
 	}
 	allowsLess := func(neighbour uint64) bool {

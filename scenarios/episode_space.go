@@ -57,8 +57,10 @@ func (x episodeSpace) seesLeader() bool { return clustered(x.target) && x.has(ta
 
 func (x episodeSpace) isFragile(f target.Fragility) bool { return x.target.WhyFragile(f) != "" }
 
-// reliesOnReplicas reports whether the system survives the power loss of only one broker.
-func (x episodeSpace) reliesOnReplicas() bool { return whyNoBlackout(x.target) != "" }
+// reliesOnReplicas reports whether the episodes cut the power of only one broker at a time.
+func (x episodeSpace) reliesOnReplicas() bool {
+	return whyNoBlackout(x.target) != "" || !x.thorough && lossyIn(x.target, target.Blackout) != ""
+}
 
 // list returns the episodes of the space. Their channels are not set.
 func (x episodeSpace) list() (all []Episode) {

@@ -367,7 +367,8 @@ func (w *stepWriter) drawSecondBlow(victims []string) string {
 
 func (w *stepWriter) addAtFileOperation(f faults.Fault, operation string, victims []string) {
 	files := faults.MessageFiles
-	if operation == "write" && w.space.isFragile(target.FragileWrite) { // the blow could leave half a message, as a failed write does
+	sparesWrites := w.space.isFragile(target.FragileWrite) || slices.Contains(w.space.leftOut, againAtWrite)
+	if operation == "write" && sparesWrites { // the blow could leave half a message, as a failed write does
 		files = "*"
 	}
 	f.Episode, f.Overlap = len(w.plan.Episodes), true

@@ -91,6 +91,12 @@ func TestAnyFourSeedsOfAGeneralScenarioPlanEveryHazard(t *testing.T) {
 			if name == "rabbitmq-classic" && world == WorldProcess {
 				settings = []string{"restore=power-loss"}
 			}
+			if name == "redis" && world == WorldProcess {
+				settings = []string{"restore=failed-sync"}
+			}
+			if name == "kafka-alone" {
+				settings = []string{"target.settings.acks=synced"}
+			}
 			plans := plansOf(t, "targets/"+name, world, 1, seeds, settings...)
 			for first := range len(plans) - 3 {
 				var required, planned []string

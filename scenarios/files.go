@@ -54,6 +54,7 @@ func (s Scenario) files() *Files {
 			f.Skip = append(f.Skip, pattern)
 		}
 	}
+	f.Skip = append(f.Skip, without(s.avoided.trials, f.Skip...)...)
 	return f
 }
 

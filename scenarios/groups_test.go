@@ -104,7 +104,7 @@ func describeOverlaps(p Plan) string {
 func TestMistakesWithGroupsAndOverlaps(t *testing.T) {
 	const kill = "faults:\n  - {name: a, group: crash, kind: kill, target: broker, for: 5s}\n  - {kind: kill, for: 1s, "
 	for lines, want := range map[string]string{
-		"few: {groups: 2}": "no entry of faults belongs to a group",
+		"few: {groups: 2}\nfaults: []":                             "no entry of faults belongs to a group",
 		"groups: crush\n" + kill + "target: producer}":             `did you mean "crash"?`,
 		kill + "target: producer, group: crash, when: last}":       "does not apply to a fault of a group",
 		kill + "target: producer, group: crash, after: {acks: 5}}": "must name another fault",

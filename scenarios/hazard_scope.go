@@ -99,12 +99,10 @@ func hazardsOfPowerLoss() []string {
 	return []string{checker.HazardPowerLoss, checker.HazardClusterPowerLoss, checker.HazardDirectoryLoss, checker.HazardSyncError}
 }
 
-// limitByDocumentation limits the hazards that the system is documented not to survive.
+// limitByDocumentation limits the hazards that the vendor disclaims even for its recommended durable setup.
+// A warning about an unsafe setting is no such disclaimer.
 func (p Plan) limitByDocumentation(limit limiter) {
 	t := p.Target
-	if Own(t) { // its unsafe settings exist only to be caught
-		return
-	}
 	ofCrash := append(hazardsOfPowerLoss(), checker.HazardNodeCrash, checker.HazardClusterCrash, checker.HazardWriteError, checker.HazardDelayedMessages)
 	limit(t.WhyFragile(target.FragileKill), ofCrash...)
 	limit(t.WhyFragile(target.FragileDirectory), checker.HazardDirectoryLoss)
@@ -113,8 +111,6 @@ func (p Plan) limitByDocumentation(limit limiter) {
 	limit(t.WhyFragile(target.FragileStop), checker.HazardGracefulStop)
 	limit(t.WhyFragile(target.FragileDelay), checker.HazardDelayedMessages)
 	limit(t.WhyFragile(target.FragileHandover), checker.HazardRedelivery)
-	limit(lossyIn(t, target.BrokerEnded), append(ofCrash, checker.HazardGracefulStop, checker.HazardPartition, checker.HazardLeaderChange, checker.HazardLongOutage)...)
-	limit(lossyIn(t, target.PowerWasLost), hazardsOfPowerLoss()...)
 	if r, unsynced := t.CannotSync(); unsynced {
 		limit("This release loses messages in a power loss: "+r.Why+".", hazardsOfPowerLoss()...)
 	}
@@ -133,8 +129,12 @@ func lossyIn(t Target, outage target.Outage) string {
 	return ""
 }
 
-// whyNoBlackout returns a sentence if the system relies on its replicas in place of syncs, or "".
+// whyNoBlackout returns a sentence if the system relies on its replicas in place of syncs, or "". For such a
+// system a single broker is an unsafe setting, unless a system file says otherwise.
 func whyNoBlackout(t Target) string {
+	if !clustered(t) && t.Description == nil {
+		return ""
+	}
 	return cmp.Or(t.WhyFragile(target.FragileBlackout), lossyIn(t, target.Blackout))
 }
 

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"embed"
 	"errors"
 	"fmt"
@@ -42,23 +43,16 @@ workload:
 	// defaultSharedChannel adds slow consumers, so that some messages are always in flight.
 	defaultSharedChannel = `    - {name: shared, consumers: 2, in_flight: 50, work: 100ms}
 `
-	// defaultFaults have a chance just below 100%, so that they are dropped if the chaos
-	// phase is too short.
-	defaultFaults = `
+	// afterChaosFaults take the place of "faults: hazards", whose episodes need consumers. They have a
+	// chance just below 100%, so that they are dropped if the chaos phase is too short.
+	afterChaosFaults = `
 faults:
   # For longer than a send waits, so that it is tried again.
   - {kind: pause, target: broker, times: 5, for: 1200ms..1500ms, chance: 99.9%}
+  - {kind: kill, target: broker, times: 3, for: 200ms..500ms, chance: 99.9%}
+  - {kind: power-loss, target: broker, times: 2, for: 200ms..500ms, chance: 99.9%, otherwise: kill}
 `
-	// defaultKills kills a consumer and then a broker, so that a channel has a backlog when
-	// the broker dies.
-	defaultKills = `  - {name: absence, kind: kill, target: consumer, times: 5, for: 500ms..700ms, chance: 99.9%}
-  - {kind: kill, target: broker, times: 3, for: 200ms..500ms, after: {fault: absence, delay: 200ms..400ms}, chance: 99.9%}
-`
-	// defaultBrokerKills replaces defaultKills when consumers start only after the chaos
-	// phase.
-	defaultBrokerKills = `  - {kind: kill, target: broker, times: 3, for: 200ms..500ms, chance: 99.9%}
-`
-	// defaultProxyFaults are added for an external cluster, which may have no commands to
+	// defaultProxyFaults extend a default list for an external cluster, which may have no commands to
 	// kill or pause its brokers.
 	defaultProxyFaults = `  - {kind: silence, target: broker, times: 3, for: 1200ms..1500ms, chance: 99.9%}
   - {kind: reset, target: broker, times: 3, chance: 99.9%}
@@ -244,6 +238,7 @@ func parseWithSettings(file string, source []byte, settings []string, system *ta
 	if s, err = s.withOmittedParts(); err != nil {
 		return Scenario{}, err
 	}
+	s = s.withoutKnownTriggers()
 	return s, firstError(s.checkExistingTopic(), s.checkConsistency())
 }
 
@@ -253,7 +248,11 @@ func withHazardFaults(s Scenario, root *form.Node, system *target.Description) (
 		return s, err
 	}
 	channels := s.hazardChannels()
-	list, err := form.Parse([]byte(hazardLines), form.In(hazardsName))
+	origin := hazardsName
+	if s.isDefault("faults") {
+		origin = defaultsName
+	}
+	list, err := form.Parse([]byte(hazardLines), form.In(origin))
 	if err != nil {
 		return s, err
 	}
@@ -384,29 +383,48 @@ func displaySetting(setting string) string {
 	return setting
 }
 
-// addDefaults adds the default channels and faults to a scenario that omits them.
+// addDefaults adds the default channels, and any default list of faults, to a scenario that omits them.
 func addDefaults(root *form.Node) error {
-	rest := defaultChannels + defaultSharedChannel + defaultFaults + defaultKills
-	if root.At("workload").At("consume").Says("after-chaos") {
-		rest = defaultChannels + defaultFaults + defaultBrokerKills
+	channels := defaultChannels
+	if !consumesAfterChaos(root) && root.At(services.Key) == nil || hasEpisodeList(root) {
+		channels += defaultSharedChannel
 	}
-	if own := services.DefaultFaults(root, !root.At("target").Says(target.None)); own != "" {
-		rest = defaultChannels + own
+	return complete(root, channels+defaultFaultList(root))
+}
+
+func consumesAfterChaos(root *form.Node) bool {
+	return root.At("workload").At("consume").Says("after-chaos")
+}
+
+func hasEpisodeList(root *form.Node) bool {
+	listed, _ := root.At(episodesKey).Items()
+	return len(listed) > 0
+}
+
+// defaultFaultList returns the YAML of the faults of a scenario whose default is a list, and "" if its
+// default is "faults: hazards".
+func defaultFaultList(root *form.Node) string {
+	if hasEpisodeList(root) {
+		return listedEpisodesDefaults
 	}
-	if !hasProject(root) && root.At("target").At("running") != nil {
-		rest += defaultProxyFaults
+	list := services.DefaultFaults(root, !root.At("target").Says(target.None))
+	if list == "" && consumesAfterChaos(root) {
+		list = afterChaosFaults
 	}
-	if listed, _ := root.At(episodesKey).Items(); len(listed) > 0 {
-		rest = defaultChannels + defaultSharedChannel + listedEpisodesDefaults
+	if list != "" && !hasProject(root) && root.At("target").At("running") != nil {
+		list += defaultProxyFaults
 	}
-	return complete(root, rest)
+	return list
 }
 
 // addLateDefaults adds the defaults that depend on keys which --set may change.
 func addLateDefaults(root *form.Node) (err error) {
 	phases := composeDefaults(root.At("phases"))
+	if root.At("faults") == nil {
+		err = complete(root, cmp.Or(defaultFaultList(root), "faults: "+hazardsWord))
+	}
 	if root.At("faults").Says(hazardsWord) {
-		err = complete(root, "phases: {chaos: "+hazardsChaos+"}")
+		err = firstError(err, complete(root, "phases: {chaos: "+hazardsChaos+"}"))
 	}
 	if hasProject(root) && root.At(services.Key) != nil {
 		err = firstError(err, complete(root, projectWarmUp))

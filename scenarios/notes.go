@@ -68,6 +68,9 @@ func (s Scenario) lineGap(f faultLine) (g gap.Gap, leftOut bool) {
 
 // defaultFaultsNote returns a note that lists the default faults that apply to the target.
 func (s Scenario) defaultFaultsNote() []string {
+	if s.hasHazardFaults() {
+		return []string{fmt.Sprintf("scenario %s has no faults key, so it uses \"faults: hazards\". For no faults, write \"faults: []\".", s.Name)}
+	}
 	var lines []string
 	for _, f := range s.faults {
 		if !s.possible(f) {
@@ -83,7 +86,7 @@ func (s Scenario) defaultFaultsNote() []string {
 	if len(lines) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("scenario %s has no faults key, so it uses the default faults:\n%s\nTo test every hazard, write \"faults: hazards\". For no faults, write \"faults: []\".",
+	return []string{fmt.Sprintf("scenario %s has no faults key, so it uses the default faults:\n%s\nFor no faults, write \"faults: []\".",
 		s.Name, strings.Join(lines, "\n"))}
 }
 

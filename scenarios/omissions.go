@@ -59,7 +59,7 @@ func omissionKeys() []form.Key {
 	return append([]form.Key{
 		{Path: omitsKey, Shape: form.List, Hi: maxOmissions, About: "Known triggers of failures that the scenario leaves out. The plan and the verdict name each one, unless the key restore puts it back."},
 		{Path: "omits[].name", Shape: form.Slug, Required: true, About: "The name of the trigger, for the key restore."},
-		{Path: "omits[].reason", Shape: form.Text, Hi: maxReason, Required: true, About: "What is left out and why, in full sentences."},
+		{Path: "omits[].reason", Shape: form.Text, Hi: maxReason, Required: true, About: "What is left out and why, in full sentences. If they name known bugs in parentheses, the key avoid leaves out nothing more for those."},
 		{Path: "omits[].restores", Shape: form.Any, Form: "a mapping of key paths to single values", About: "The keys that put the trigger back, with paths as for --set, such as faults.crash.chance: 100%. A --set flag overrides them. An entry needs this key or episodes."},
 		omittedPartsKey(omitsKey),
 		{Path: restoreKey, Shape: form.Slugs, Hi: maxOmissions, About: "The entries of omits to put back, or all. This key is meant for --set."},
@@ -82,7 +82,12 @@ func applySelected(root *form.Node, selector, list, changesKey string) error {
 	var skipped, conditions commaList
 	for _, o := range omissions {
 		name, _ := o.At("name").Scalar()
-		if !slices.ContainsFunc(selected, func(n *form.Node) bool { return n.Says(name) || n.Says(everyTrigger) }) {
+		reason, _ := o.At("reason").Scalar()
+		selects := func(n *form.Node) bool {
+			word, isWord := n.Scalar()
+			return isWord && selectsEntry(word, name, reason)
+		}
+		if !slices.ContainsFunc(selected, selects) {
 			continue
 		}
 		changes, _ := o.At(changesKey).Entries()

@@ -26,7 +26,8 @@ func TestWhichPlansReadTheReplicas(t *testing.T) {
 		reads        bool
 		limit, fails string
 	}{
-		"by default":                {text: nats},
+		"by default":                {text: nats, reads: true},
+		"a list of faults":          {text: nats + "faults: []"},
 		"with the key":              {text: nats + on, reads: true},
 		"one broker":                {text: on},
 		"faults: hazards":           {text: nats + "faults: hazards", reads: true},

@@ -33,10 +33,11 @@ type Scenario struct {
 	program    *ClientProgram // The user's client program, or nil.
 	compose    *Compose       // The Compose project, or nil.
 
-	knownOmissions []Omission // The known triggers that the plans leave out.
-	avoidedGroups  []string   // The fault groups that the key avoid leaves out.
-	omittedParts   []string   // The parts that those triggers take out of the episodes.
-	unprivileged   bool       // Whether the process that loaded the scenario may not create disks, as only root with its capabilities may.
+	knownOmissions []Omission      // The known triggers that the plans leave out.
+	avoidedGroups  []string        // The fault groups that the key avoid leaves out.
+	omittedParts   []string        // The parts that those triggers take out of the episodes.
+	avoided        avoidedTriggers // What the key avoid takes out for the system's known bugs.
+	unprivileged   bool            // Whether the process that loaded the scenario may not create disks, as only root with its capabilities may.
 
 	mix []mixPart // The parts of a mix, which has only the exported fields besides.
 

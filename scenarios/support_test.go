@@ -187,17 +187,18 @@ func TestAdviceCanBeFollowed(t *testing.T) {
 // user's file.
 func TestErrorsAboutDefaults(t *testing.T) {
 	for _, c := range []struct{ lines, setting, begins, ends string }{
-		{"workload: {producers: {count: 8, rate: 5000/s, pending: 100}}", "about=x", "s.yaml:2:12: workload.channels.1.work is 100ms",
+		{"workload: {producers: {count: 8, rate: 5000/s, pending: 100}}", "faults=[]", "s.yaml:2:12: workload.channels.1.work is 100ms",
 			"(this value is a default, because the scenario has no workload.channels; add that key, or use --set workload.channels.1.work=VALUE)"},
 		{"about: x", "workload.consume=after-chaos", "s.yaml:1:1: workload.channels has 2 channels",
 			"(this value is a default, because the scenario has no workload.channels; add that key, or use --set workload.channels=VALUE)"},
-		{"about: x", "faults.0.kind=reset", "s.yaml:1:1: faults.0.for does not apply to a reset fault",
+		{"workload: {producers: {count: 8, rate: 5000/s, pending: 100}}", "about=x", "faults: hazards:", "list the faults to run without it)"},
+		{"workload: {consume: after-chaos}", "faults.0.kind=reset", "s.yaml:1:1: faults.0.for does not apply to a reset fault",
 			"(this value is a default, because the scenario has no faults; add that key, or use --set faults.0.for=VALUE)"},
 		{"phases: {quiet: {every: 10s}}", "about=x", "s.yaml:2:18: phases.quiet.for is 12s",
 			"(this value is a default; set it in the scenario, or use --set phases.quiet.for=VALUE)"},
 		{"phases: {quiet: {for: 30s}}", "about=x", "s.yaml:2:23: phases.quiet.for is 30s", "set phases.quiet.every to more than its default"},
 		{"phases: {recovery: 20s}", "about=x", "s.yaml:2:20: phases.recovery is 20s", "that length is the default, so increase phases.quiet.for, and keep phases.quiet.every longer than it"},
-		{"about: x", "workload.channels.1.work=10s", "--set workload.channels.1.work=10s: workload.channels.1.work is 10s", "in_flight"},
+		{"faults: []", "workload.channels.1.work=10s", "--set workload.channels.1.work=10s: workload.channels.1.work is 10s", "in_flight"},
 	} {
 		_, err := parseLines(c.lines, c.setting)
 		if err == nil || !strings.HasPrefix(err.Error(), c.begins) || !strings.HasSuffix(err.Error(), c.ends) {
@@ -209,12 +210,9 @@ func TestErrorsAboutDefaults(t *testing.T) {
 func TestNotes(t *testing.T) {
 	const kafka = "target: {kind: kafka, nodes: 3, settings: {controller: [brokers, apart]}}\n" + killMetadata
 	for _, c := range []struct{ name, lines, setting, want string }{
-		{"default faults", "about: x", "about=x", `scenario s has no faults key, so it uses the default faults:
-  pause a broker, up to 5 times, for 1200ms..1500ms
-  kill a consumer, up to 5 times, for 500ms..700ms
-  kill a broker, up to 3 times, for 200ms..500ms
-To test every hazard, write "faults: hazards". For no faults, write "faults: []".`},
-		{"default faults without commands", runningRedis, "about=x", "default faults:\n  kill a consumer, up to 5 times, for 500ms..700ms\n  silence a broker"},
+		{"default faults", "about: x", "about=x", `scenario s has no faults key, so it uses "faults: hazards". For no faults, write "faults: []".`},
+		{"default faults without consumers", "workload: {consume: after-chaos}", "about=x", "it uses the default faults:\n  pause a broker, up to 5 times, for 1200ms..1500ms\n"},
+		{"default faults without commands", runningRedis, "about=x", "every plan leaves a fault out: the scenario has a kill fault, which requires target.running.0.kill"},
 		{"no faults", "faults: []", "about=x", ""},
 		{"no faults by --set", "about: x", "faults=[]", ""},
 		{"a missing command", runningRedis + "faults: [{kind: kill, target: broker, for: 1s, chance: 50%}]", "about=x", "faults.0 is left out of every plan: the scenario has a kill fault, which requires target.running.0.kill"},

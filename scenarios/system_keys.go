@@ -65,7 +65,7 @@ func systemKeys(settings []string) form.Table {
 		{Path: "peers.separator", Shape: form.Any, Form: "a string", Default: ",", About: "The text between two nodes."},
 		flag("peers.self", "true", "Whether the list includes the node that is being started."),
 		{Path: "promises", Shape: form.Map, About: "What the system guarantees, which decides the properties that are checked."},
-		{Path: "promises.order", Shape: form.Choice, Choices: orders(), Default: string(checker.OrderNone), About: "The order of first deliveries. With `partition`, a channel with one consumer gets each producer's messages in publish order. With `undisturbed`, messages in transit to a consumer that disconnects are exempt."},
+		{Path: "promises.order", Shape: form.Choice, Choices: orders(), Default: string(checker.OrderNone), About: "The order of first deliveries. With `partition`, a channel with one consumer gets each producer's messages in publish order. With `undisturbed`, messages in transit to a consumer that disconnects are exempt. A backlog that was published while the consumer was dead is not."},
 		flag("promises.available", "false", "Whether the system serves clients while a minority of its nodes is down."),
 		flag("promises.punctual", "false", "Whether leases and delays end on time, to the millisecond."),
 		flag("promises.counts_attempts", "false", "Whether every delivery has an exact count in `attempts`."),

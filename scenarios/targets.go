@@ -87,6 +87,7 @@ func (s Scenario) withSettings(nth func(setting string) int64) Scenario {
 		list := s.settings[name]
 		chosen[name] = list[min(nth(name), int64(len(list))-1)]
 	}
+	maps.Copy(chosen, s.avoided.settings)
 	if len(chosen) > 0 {
 		s.Target.Settings = chosen
 	}

@@ -99,7 +99,7 @@ func (s Scenario) topicCount() int {
 func (s Scenario) topicCandidates() ([]SideTopic, error) {
 	menu := s.Target.TopicMenu()
 	candidates := combinationsOf(menu)
-	for text := range strings.SplitSeq(s.file.Text(topicsWithKey), ",") {
+	for _, text := range append(strings.Split(s.file.Text(topicsWithKey), ","), s.avoided.topics...) {
 		text = strings.TrimSpace(text)
 		if text == "" {
 			continue

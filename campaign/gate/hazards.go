@@ -26,7 +26,7 @@ func hazardsKey() form.Key {
 	}
 	return form.Key{
 		Path: "targets[].hazards", Shape: form.Drawn, Choices: choices,
-		About: "the hazards that the conclusive runs must have tested: a list of names, or all. all means each hazard that applies and that the campaign's world can produce, unless the system is documented not to survive it. It includes graceful-stop and delayed-messages only if a plan has an episode for them. whole-sweep requires a sweep with a result for every trial that files.skip does not leave out; all does not include it",
+		About: "the hazards that the conclusive runs must have tested: a list of names, or all. all means each hazard that applies and that the campaign's world can produce, unless the vendor disclaims it even for its recommended durable setup. It includes graceful-stop and delayed-messages only if a plan has an episode for them. whole-sweep requires a sweep with a result for every trial that files.skip does not leave out; all does not include it",
 	}
 }
 

@@ -213,7 +213,7 @@ func finding(b *strings.Builder, dir string, number int, f Finding) {
 	}
 	if f.Bug != "" {
 		fmt.Fprintf(b, "  known     %s\n", format.Printable("This is the known bug "+f.Known().String()))
-		b.WriteString("            To test past it, add --set avoid=all, which leaves out the known triggers that the scenario lists.\n")
+		fmt.Fprintf(b, "            To test past it, add %s, or --set avoid=all for every known bug.\n", format.Printable(f.Known().Switch()))
 	}
 	for _, need := range f.Needs {
 		fmt.Fprintf(b, "  seen      %s\n", format.Printable(need.String()))

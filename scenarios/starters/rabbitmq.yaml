@@ -2,7 +2,7 @@ name: rabbitmq
 about: RabbitMQ with quorum queues and persistent messages.
 target:
   kind: rabbitmq
-  settings: {queues: quorum, messages: persistent, bindings: flushed}
+  settings: {queues: quorum, messages: persistent}
 
 workload:
   producers: {count: 3, rate: 10/s, pending: 8}
@@ -17,11 +17,6 @@ phases:
   # A node takes 5 to 12 seconds to start, and longer on a busy machine.
   recovery: 30s
   drain: 2m
-
-omits:
-  - name: unflushed-binding
-    reason: Another change of the metadata follows each binding, because RabbitMQ 3.10.8 occasionally loses its latest binding in a power loss.
-    restores: {target.settings.bindings: confirmed}
 
 faults: hazards
 

@@ -10,5 +10,5 @@ workload: {payload: 700..900}
 
 avoidable:
   - name: binlog-faults
-    reason: No fault comes at a read or write of the binlog, and no sync loses data by failing or by a power loss, because beanstalkd 1.12 then loses or damages jobs.
+    reason: No fault comes at a read or write of the binlog, and no sync loses data by failing or by a power loss, because beanstalkd 1.12 then loses or damages jobs (beanstalkd-compaction, beanstalkd-torn-job, beanstalkd-536, beanstalkd-477, beanstalkd-unreadable-binlog).
     sets: {files.skip: "fsync-error, * open|read|write, power-loss sync"}

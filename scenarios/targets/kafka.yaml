@@ -7,7 +7,7 @@
 #
 # A seed with compaction and transactions can hit a bug for which no fix is known: a
 # replica that was away misses a transaction's marker, which the others have removed.
-# --set avoid=all leaves out compaction.
+# --set avoid=all leaves out compaction, and the side topics that move.
 name: kafka
 about: Three Kafka brokers under crashes, partitions, disk faults, topic changes, reassignments, upgrades and resizing.
 worlds: [process, docker]
@@ -73,6 +73,9 @@ avoidable:
   - name: compaction
     reason: The workload's topic is not compacted, because on Kafka 4.4.0 a replica can then miss a transaction's marker, and a share group can stay at a removed offset.
     sets: {target.settings.cleanup: delete}
+  - name: moved-topics
+    reason: No side topic moves its replicas, because Kafka 4.4.0 can elect a broker that has just lost its replica and got an empty one (kafka-removed-replica).
+    sets: {workload.topics_with: operation!=reassign|scale}
 
 # The seeds have episodes for the hazards, and each draws this many more.
 episodes: 3

@@ -57,10 +57,10 @@ few: {groups: 2}
 
 omits:
   - name: kill-after-scale-up
-    reason: The servers are stopped gracefully after the stream has grown, because a kill at that point can destroy the stream on NATS 2.15.4.
+    reason: The servers are stopped gracefully after the stream has grown, because a kill at that point can destroy the stream on NATS 2.15.4 (nats-scale-up-kill).
     restores: {faults.grown.kind: kill}
   - name: leader-in-long-partition
-    reason: The long partition and the episodes do not cut off the leader, and a graceful restart follows the last partition, because NATS 2.15.4 can take over a minute to bring back a leader that was cut off.
+    reason: The long partition and the episodes do not cut off the leader, and a graceful restart follows the last partition, because NATS 2.15.4 can take over a minute to bring back a leader that was cut off (nats-stuck-catchup).
     restores: {faults.long.target: leader, faults.snapshots.chance: 0%}
     episodes: [partition]
   - name: slow-disk
@@ -73,13 +73,13 @@ omits:
 
 avoidable:
   - name: damaged-files
-    reason: No files are damaged, because NATS 2.15.4 then serves without acknowledged messages, or hangs at its start.
+    reason: No files are damaged, because NATS 2.15.4 then serves without acknowledged messages, or hangs at its start (nats-7549, nats-damaged-sequence).
     groups: [corruption]
   - name: default-sync-interval
-    reason: The servers sync every write, because with the default interval one power loss can undo acknowledged writes on NATS 2.15.4.
+    reason: The servers sync every write, because with the default interval one power loss can undo acknowledged writes on NATS 2.15.4 (nats-7567).
     sets: {target.settings.sync_interval: best}
   - name: queue-retention
-    reason: Every stream has limits retention, because on NATS 2.15.4 a stream with interest retention can lose messages when it gets new replicas or a new consumer, and a work queue can keep finished ones.
+    reason: Every stream has limits retention, because on NATS 2.15.4 a stream with interest retention can lose messages when it gets new replicas or a new consumer, and a work queue can keep finished ones (nats-interest-move, nats-interest-consumer).
     sets: {target.settings.retention: limits, workload.topics_with: retention=limits}
   - name: scaled-topics
     reason: No side topic changes its number of replicas, because on NATS 2.15.4 a restart just after that can stop the stream, or keep a server from shutting down.

@@ -18,5 +18,5 @@ omits:
 
 avoidable:
   - name: reads-and-first-messages
-    reason: No read fails, and no kill or full disk comes at a topic's first message, because nsqd 1.3.0 then loses messages.
+    reason: No read fails, and no kill or full disk comes at a topic's first message, because nsqd 1.3.0 then loses messages (nsq-unreadable-file, nsq-unreadable-metadata, nsq-first-message).
     sets: {files.skip: "fsync-error, file-error open|read *.diskqueue.*, kill|disk-full * *.diskqueue.* publish-1|publish-3|publish-5|publish-6 1"}

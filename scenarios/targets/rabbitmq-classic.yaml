@@ -40,11 +40,11 @@ omits:
   - name: power-loss
     reason: The node never loses power, because a classic queue of version 2 confirms a message without syncing it.
     restores: {faults.crash.kind: power-loss}
-    episodes: [power-loss]
+    episodes: [power-loss, failing-syncs, posix, untorn, total]
 
 avoidable:
   - name: failed-writes
-    reason: No write fails, because a full disk makes RabbitMQ 4.2.5 delete the messages of its classic queues.
+    reason: No write fails, because a full disk makes RabbitMQ 4.2.5 delete the messages of its classic queues (rabbitmq-16422).
     episodes: [failing-writes]
 
 # The seeds have episodes for the hazards, and each draws this many more.

@@ -18,8 +18,8 @@ omits:
 
 avoidable:
   - name: full-disk
-    reason: The disk is never full, because RabbitMQ 4.2.5 can then delete the messages of its classic queues.
+    reason: The disk is never full, because RabbitMQ 4.2.5 can then delete the messages of its classic queues (rabbitmq-16422).
     sets: {files.skip: disk-full}
   - name: unsynced-feature-flags
-    reason: No trial cuts the power, because RabbitMQ 3.10.8 never syncs its file of feature flags, and cannot start if that is empty.
+    reason: No trial cuts the power, because RabbitMQ 3.10.8 never syncs its file of feature flags, and cannot start if that is empty (rabbitmq-empty-feature-flags).
     sets: {files.skip: power-loss}

@@ -26,7 +26,7 @@ phases:
 
 omits:
   - name: unflushed-binding
-    reason: Another change of the metadata follows each binding, because RabbitMQ 3.10.8 occasionally loses its latest binding in a power loss.
+    reason: Another change of the metadata follows each binding, because RabbitMQ 3.10.8 occasionally loses its latest binding in a power loss (rabbitmq-binding).
     restores: {target.settings.bindings: confirmed}
 
 faults:

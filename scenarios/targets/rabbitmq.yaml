@@ -32,7 +32,7 @@ few: {groups: 2}
 
 omits:
   - name: kill-during-declaration
-    reason: No node is killed while it declares a queue, because that can leave a queue without a leader on RabbitMQ 4.2.5.
+    reason: No node is killed while it declares a queue, because that can leave a queue without a leader on RabbitMQ 4.2.5 (rabbitmq-15725).
     restores: {faults.declare.chance: 100%}
   - name: final-power-loss
     reason: All nodes lose power only in the episodes, which precede the groups, because after the group damage the cluster may wait for a node that cannot start.
@@ -40,12 +40,15 @@ omits:
 
 avoidable:
   - name: redeclared-queue
-    reason: No queue is declared again while a node is down, because on RabbitMQ 4.2.5 that node brings back its old replica.
+    reason: No queue is declared again while a node is down, because on RabbitMQ 4.2.5 that node brings back its old replica (rabbitmq-12366).
     groups: [redeclare]
   - name: reconnect-in-partition
     reason: Short partitions run in a group of their own, apart from the faults that make producers reconnect, because RabbitMQ 4.2.5 can block a channel that first publishes in one for 65 s.
     sets: {faults.isolated.group: partitions, faults.bridged.group: partitions, faults.one-way.group: partitions, faults.spread.chance: 99.9%}
     episodes: [partition, lagging-replica]
+  - name: strict-disks
+    reason: No episode fails a sync, or has a power loss with a model, because RabbitMQ 3.10.8 then loses messages or does not start (rabbitmq-directories, rabbitmq-failed-sync, rabbitmq-empty-feature-flags).
+    episodes: [failing-syncs, posix, untorn, total]
 
 # The seeds have episodes for the hazards, and each draws this many more.
 episodes: 3

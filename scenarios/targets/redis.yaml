@@ -33,11 +33,13 @@ few: {groups: 1}
 
 omits:
   - name: failed-sync
-    reason: No sync fails, because a power loss after a failed sync leaves a file that Redis 7.0.15 cannot read.
+    reason: No sync fails, because a power loss after a failed sync leaves a file that Redis 7.0.15 cannot read (redis-failed-sync).
     restores: {faults.failed-sync.chance: 100%}
+    episodes: [failing-syncs]
   - name: torn-write
     reason: No power loss has the model posix, which tears most unsynced writes, because Redis then refuses to start until an operator repairs its file.
     restores: {faults.strict.model: posix, faults.strict.chance: 100%}
+    episodes: [posix]
   - name: forward-clock-jump
     reason: The clock jumps only backward. Leases use the wall clock, so one that begins while the clock is hours ahead lasts for hours.
     restores: {faults.ahead.chance: 100%, workload.channels.shared.forget: 3%}

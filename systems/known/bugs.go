@@ -24,13 +24,14 @@ const (
 	minute = int64(time.Minute)
 )
 
-// signatures returns the signatures of all bugs. Those of one bug are adjacent.
+// signatures returns the signatures of all bugs. The first that explains a violation names its bug.
 func signatures() []signature {
-	return slices.Concat(natsBugs(), rabbitMQBugs(), kafkaBugs(), redisBugs(), fileBugs())
+	return slices.Concat(natsBugs(), rabbitMQBugs(), kafkaBugs(), redisBugs(), fileBugs(), beanstalkdDiskBugs(), rabbitMQDiskBugs())
 }
 
 var (
 	droppedWrites  = regexp.MustCompile(`\b[1-9]\d* (dropped|torn)`)
+	tornWrites     = regexp.MustCompile(`\b[1-9]\d* torn`)
 	storedMessages = regexp.MustCompile(`(?m)^stream \S+: (\d+) messages`)
 )
 
@@ -157,8 +158,29 @@ func rabbitMQBugs() []signature {
 
 var shortTombstones = regexp.MustCompile(`delete\.retention\.ms=(\d+)`)
 
+var truncatedTopic = regexp.MustCompile(`Truncating (\S+)-\d+ to offset \d+ below high watermark`)
+
+// truncatedCommitted reports whether a Kafka broker has dropped committed messages of the violation's topic.
+func (s sighting) truncatedCommitted() bool {
+	for _, log := range s.Logs {
+		for _, match := range truncatedTopic.FindAllStringSubmatch(log, -1) {
+			if match[1] == s.Topic {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func kafkaBugs() []signature {
+	const fenced = down + " pause partition silence"
+	removed := Bug{"kafka-removed-replica", "a broker whose replica a reassignment has deleted is elected with an empty log", "", "kafka-440-a-removed-replica-is-elected-with-an-empty-log"}
 	return []signature{{
+		Bug: removed, system: "kafka", since: "4.0.0", trigger: []step{{kinds: fenced}}, causes: lostInTopic + "each-topic/topic-position-changed",
+		evidence: func(s sighting) bool {
+			return (s.inTopicWith("operation=reassign") || s.inTopicWith("operation=scale")) && s.truncatedCommitted()
+		},
+	}, {
 		Bug:    Bug{"kafka-tombstones", "a replica keeps keys whose tombstones were compacted while it was down", "", "kafka-440-a-replica-keeps-deleted-keys"},
 		system: "kafka", trigger: []step{{kinds: down}}, causes: "last-value/deleted-key-present",
 		evidence: func(s sighting) bool {
@@ -173,7 +195,6 @@ func kafkaBugs() []signature {
 }
 
 func redisBugs() []signature {
-	const cannotStart = stalled + notReady + "comes-back/broker-exited"
 	torn := Bug{"redis-torn-write", "a torn write prevents the start", "", "redis-880-a-torn-write-prevents-the-start"}
 	badFormat := func(s sighting) bool { return strings.Contains(s.Logs[s.last().Target], "Bad file format") }
 	return []signature{{
@@ -184,6 +205,12 @@ func redisBugs() []signature {
 		Bug: torn, system: "redis", trigger: []step{{kinds: "power-loss"}}, causes: cannotStart,
 		evidence: func(s sighting) bool {
 			return s.last().Model == faults.ModelPOSIX && droppedWrites.MatchString(s.last().Note) && badFormat(s)
+		},
+	}, {
+		// A command has no checksum, so a tear inside a message that was not acknowledged goes unnoticed.
+		Bug: torn, system: "redis", trigger: []step{{kinds: "power-loss"}}, causes: damagedBody,
+		evidence: func(s sighting) bool {
+			return s.last().Model == faults.ModelPOSIX && tornWrites.MatchString(s.last().Note) && !s.ackedBefore(s.last().From)
 		},
 	}, {
 		// ext4 can keep the new size of a file without the appended data, so that the file ends in zeros.

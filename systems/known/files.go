@@ -18,11 +18,20 @@ func (s signature) admitsTrial(name string) bool {
 	return err == nil && slices.ContainsFunc(strings.Split(s.trials, ","), trial.Extends)
 }
 
+const beanstalkdSection, beanstalkdIssues = "beanstalkd-112-failed-calls-and-kills", "https://github.com/beanstalkd/beanstalkd/issues/"
+
+// These bugs also show outside a sweep.
+var (
+	rabbitMQ16422        = Bug{"rabbitmq-16422", "a node whose metadata store is down deletes the messages of its classic queues", "https://github.com/rabbitmq/rabbitmq-server/pull/16422", "rabbitmq-425-a-full-disk-deletes-the-classic-queues-messages"}
+	rabbitMQFeatureFlags = Bug{"rabbitmq-empty-feature-flags", "a power loss leaves the file of feature flags empty, which prevents the start", "", "rabbitmq-3108-a-node-cannot-start-after-a-power-loss"}
+	beanstalkdTornJob    = Bug{"beanstalkd-torn-job", "a kill or a failed write after a job's header leaves a damaged job", "", beanstalkdSection}
+	beanstalkd536        = Bug{"beanstalkd-536", "one failed write turns the binlog off", beanstalkdIssues + "536", beanstalkdSection}
+	beanstalkd477        = Bug{"beanstalkd-477", "a failed sync is ignored", beanstalkdIssues + "477", beanstalkdSection}
+)
+
 func fileBugs() []signature {
 	const undelivered = lost + "drain/backlog-not-drained"
-	const vanished = " no-data-loss/topic-vanished no-data-loss/channel-vanished"
-	const nsqSection, beanstalkdSection = "nsq-130-failed-reads-and-early-kills", "beanstalkd-112-failed-calls-and-kills"
-	const diskQueueIssues, beanstalkdIssues = "https://github.com/nsqio/go-diskqueue/issues/", "https://github.com/beanstalkd/beanstalkd/issues/"
+	const nsqSection, diskQueueIssues = "nsq-130-failed-reads-and-early-kills", "https://github.com/nsqio/go-diskqueue/issues/"
 	logs := func(text string) func(sighting) bool {
 		return func(s sighting) bool { return s.loggedBy(text) > 0 }
 	}
@@ -48,11 +57,9 @@ func fileBugs() []signature {
 		Bug:    Bug{"redis-torn-transaction", "after a torn transaction, the second restart drops all later writes", "", "redis-880-a-torn-transaction-loses-later-writes"},
 		system: "redis", trials: "torn-write write *.incr.aof", causes: undelivered + vanished, evidence: logs("Revert incomplete MULTI/EXEC transaction"),
 	}, {
-		Bug:    Bug{"rabbitmq-16422", "a node whose metadata store is down deletes the messages of its classic queues", "https://github.com/rabbitmq/rabbitmq-server/pull/16422", "rabbitmq-425-a-full-disk-deletes-the-classic-queues-messages"},
-		system: "rabbitmq", trials: "disk-full|disk-write-short|file-error", causes: lost, evidence: logs("is gone. Stopping its top level supervisor"),
+		Bug: rabbitMQ16422, system: "rabbitmq", trials: "disk-full|disk-write-short|file-error", causes: lost, evidence: logs("is gone. Stopping its top level supervisor"),
 	}, {
-		Bug:    Bug{"rabbitmq-empty-feature-flags", "a power loss leaves the file of feature flags empty, which prevents the start", "", "rabbitmq-3108-a-node-cannot-start-after-a-power-loss"},
-		system: "rabbitmq", trials: "power-loss", causes: "comes-back/broker-does-not-start", evidence: logs("try_to_read_enabled_feature_flags_list"),
+		Bug: rabbitMQFeatureFlags, system: "rabbitmq", trials: "power-loss", causes: "comes-back/broker-does-not-start", evidence: logs("try_to_read_enabled_feature_flags_list"),
 	}, {
 		Bug:    Bug{"nsq-unreadable-file", "a file that cannot be read once is set aside", diskQueueIssues + "1", nsqSection},
 		system: "nsq", trials: "file-error open|read *.dat", causes: undelivered, evidence: func(s sighting) bool {
@@ -68,14 +75,11 @@ func fileBugs() []signature {
 		Bug:    Bug{"beanstalkd-compaction", "a kill during a compaction loses a job", "", "beanstalkd-112-a-kill-during-compaction-loses-a-job"},
 		system: "beanstalkd", trials: "kill write binlog.*,power-loss sync binlog.*", causes: "no-data-loss/requeued-message-lost", evidence: silent,
 	}, {
-		Bug:    Bug{"beanstalkd-torn-job", "a kill or a failed write after a job's header leaves a damaged job", "", beanstalkdSection},
-		system: "beanstalkd", trials: "* write binlog.*", causes: "no-phantom-messages no-data-corruption", evidence: silent,
+		Bug: beanstalkdTornJob, system: "beanstalkd", trials: "* write binlog.*", causes: "no-phantom-messages no-data-corruption", evidence: silent,
 	}, {
-		Bug:    Bug{"beanstalkd-536", "one failed write turns the binlog off", beanstalkdIssues + "536", beanstalkdSection},
-		system: "beanstalkd", trials: "file-error|disk-write-short|disk-full write binlog.*", causes: lost, evidence: logs("in filewrite"),
+		Bug: beanstalkd536, system: "beanstalkd", trials: "file-error|disk-write-short|disk-full write binlog.*", causes: lost, evidence: logs("in filewrite"),
 	}, {
-		Bug:    Bug{"beanstalkd-477", "a failed sync is ignored", beanstalkdIssues + "477", beanstalkdSection},
-		system: "beanstalkd", trials: "fsync-error", causes: lost, evidence: logs("fsync"),
+		Bug: beanstalkd477, system: "beanstalkd", trials: "fsync-error", causes: lost, evidence: logs("fsync"),
 	}, {
 		Bug:    Bug{"beanstalkd-unreadable-binlog", "the server starts without the jobs that it could not read", "", beanstalkdSection},
 		system: "beanstalkd", trials: "file-error open|read .|binlog.* restart-1|recover-1", causes: undelivered, evidence: silent,

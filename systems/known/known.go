@@ -26,15 +26,20 @@ type Bug struct {
 // Link returns the upstream report, or else the section of the manual.
 func (b Bug) Link() string { return cmp.Or(b.URL, Page+"#"+b.Section) }
 
+// Switch returns the flag that takes the bug's trigger out of a scenario.
+func (b Bug) Switch() string { return "--set avoid=" + b.ID }
+
 // String returns the ID, the title and the link.
 func (b Bug) String() string { return b.ID + ": " + b.Title + "; see " + b.Link() }
 
 // IDs lists the known bugs.
 func IDs() (ids []string) {
 	for _, s := range signatures() {
-		ids = append(ids, s.ID)
+		if !slices.Contains(ids, s.ID) {
+			ids = append(ids, s.ID)
+		}
 	}
-	return slices.Compact(ids)
+	return ids
 }
 
 // Describe returns the bug with an ID, which another release of Pestle may have recorded.

@@ -29,6 +29,9 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 		{"kafka-tombstones", "kill", "last-value/deleted-key-present", ""},
 		{"redis-failed-sync", "fsync-error power-loss", "comes-back/broker-exited", "Bad file format"},
 		{"redis-torn-write", "power-loss", "comes-back/broker-exited", "Bad file format"},
+		{"beanstalkd-536", "disk-write-short kill", "no-data-loss/acked-message-lost", "file.c:1 in filewrite"},
+		{"beanstalkd-477", "fsync-error power-loss", "no-data-loss/acked-message-lost", "walg.c:1 in walsync: fsync"},
+		{"rabbitmq-empty-feature-flags", "power-loss", "comes-back/broker-exited", "try_to_read_enabled_feature_flags_list"},
 	} {
 		system, _, _ := strings.Cut(c.id, "-")
 		for name, spoil := range map[string]func(*Run, *Violation){
@@ -146,6 +149,68 @@ func TestABugOfASideTopicNeedsItsTraitsAndItsTime(t *testing.T) {
 		}
 		if bug, _ := run.Match([]Violation{v}); bug.ID != c.want {
 			t.Errorf("%+v: matches %q", c, bug.ID)
+		}
+	}
+}
+
+func TestARemovedReplicaExplainsOnlyATruncatedTopicThatMoves(t *testing.T) {
+	r := Run{
+		Target: target.Target{Kind: "kafka"}, Version: "4.4.0",
+		Faults: []Fault{{Fault: faults.Fault{Kind: faults.Kill, Target: "broker-3"}, From: 1, To: 2}},
+		Logs:   map[string]string{"broker-3": "Truncating side-06-2 to offset 0 below high watermark 5"},
+	}
+	for _, c := range []struct{ topic, traits, want string }{
+		{"side-06", "replicas=2 operation=reassign", "kafka-removed-replica"},
+		{"side-07", "replicas=2 operation=reassign", ""},
+		{"side-06", "replicas=2 operation=trim", ""},
+	} {
+		v := Violation{Property: checker.EachTopic, Code: "topic-position-changed", At: minute, Topic: c.topic, Traits: c.traits}
+		if bug, _ := r.Match([]Violation{v}); bug.ID != c.want {
+			t.Errorf("%s with %s matches %q, want %q", c.topic, c.traits, bug.ID, c.want)
+		}
+	}
+}
+
+func TestStaticEveryBugCanBeAvoided(t *testing.T) {
+	var avoidable []string
+	for _, kind := range target.Kinds() {
+		for _, trigger := range target.TriggersOf(kind.Name) {
+			avoidable = append(avoidable, trigger.Bug)
+		}
+	}
+	slices.Sort(avoidable)
+	if got, want := slices.Compact(avoidable), slices.Sorted(slices.Values(IDs())); !slices.Equal(got, want) {
+		t.Errorf("package target has the triggers of\n%v\nbut the bugs are\n%v", got, want)
+	}
+}
+
+func TestSeveralBugsCanExplainOneCause(t *testing.T) {
+	fault := func(kind faults.Kind, at int64, note string) Fault {
+		return Fault{faults.Fault{Kind: kind, Target: "broker-1"}, at * minute, at*minute + 1, note}
+	}
+	r := Run{
+		Target: target.Target{Kind: "beanstalkd"}, Logs: map[string]string{"broker-1": "file.c:1 in filewrite: write"},
+		Faults: []Fault{
+			fault(faults.PowerLoss, 2, `unsynced directory changes: 1 of 1 undone, beginning with ["binlog.2"]`),
+			fault(faults.DiskFull, 4, ""), fault(faults.Kill, 6, ""),
+		},
+	}
+	for want, ackedAt := range map[string][]int64{
+		"beanstalkd-directory":                {1},
+		"beanstalkd-536":                      {5},
+		"beanstalkd-directory beanstalkd-536": {1, 5},
+		"":                                    {1, 3, 5},
+	} {
+		var violations []Violation
+		for _, at := range ackedAt {
+			violations = append(violations, Violation{Property: checker.NoDataLoss, Code: "acked-message-lost", At: 9 * minute, Acked: at * minute})
+		}
+		var got []string
+		for _, bug := range r.MatchEach(violations) {
+			got = append(got, bug.ID)
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("losses of the minutes %v match %v, want %q", ackedAt, got, want)
 		}
 	}
 }

@@ -32,8 +32,9 @@ type Fault struct {
 type Violation struct {
 	Property, Code, Detail string
 	At                     int64
-	Acked                  int64  // when its message was acknowledged; 0 if there is no such time
-	ConsumerMade           int64  // in a side topic, when a consumer was last created before that ack
+	Acked                  int64 // when its message was acknowledged; 0 if there is no such time
+	ConsumerMade           int64 // in a side topic, when a consumer was last created before that ack
+	Topic                  string
 	Traits                 string // the settings and operations of its side topic, if it has one, with spaces between them
 }
 
@@ -41,6 +42,7 @@ type Violation struct {
 type signature struct {
 	Bug
 	system, since string // since is the oldest release that may match
+	before        string // the first release that cannot match, or ""
 
 	trigger  []step
 	trials   string        // in place of a trigger, patterns for the trials of a sweep, separated by commas
@@ -66,7 +68,7 @@ type sighting struct {
 // Match returns the bug that explains all the violations, which have one property and cause.
 func (r *Run) Match(violations []Violation) (Bug, bool) {
 	for _, s := range signatures() {
-		if s.system != r.Target.Kind || systems.Before(r.Version, s.since) || len(violations) == 0 || !s.admitsTrial(r.Trial) {
+		if s.system != r.Target.Kind || !s.admitsRelease(r.Version) || len(violations) == 0 || !s.admitsTrial(r.Trial) {
 			continue
 		}
 		if !slices.ContainsFunc(violations, func(v Violation) bool {
@@ -76,6 +78,28 @@ func (r *Run) Match(violations []Violation) (Bug, bool) {
 		}
 	}
 	return Bug{}, false
+}
+
+// MatchEach is like Match, and also accepts violations that several bugs explain between them. It returns
+// nil if one violation matches no bug.
+func (r *Run) MatchEach(violations []Violation) (bugs []Bug) {
+	if bug, ok := r.Match(violations); ok {
+		return []Bug{bug}
+	}
+	for i := range violations {
+		bug, ok := r.Match(violations[i : i+1])
+		if !ok {
+			return nil
+		}
+		if !slices.Contains(bugs, bug) {
+			bugs = append(bugs, bug)
+		}
+	}
+	return bugs
+}
+
+func (s signature) admitsRelease(version string) bool {
+	return !systems.Before(version, s.since) && (s.before == "" || systems.Before(version, s.before))
 }
 
 // lists reports whether the words have the name alone, or with the qualifier.
@@ -127,3 +151,6 @@ func (s sighting) inTopicWith(traits ...string) bool {
 func (s sighting) ackedBetween(from, to int64) bool {
 	return s.Acked == 0 || from <= s.Acked && s.Acked <= to
 }
+
+// ackedBefore reports whether the violation has a message that was acknowledged before a time.
+func (s sighting) ackedBefore(t int64) bool { return s.Acked > 0 && s.Acked < t }

@@ -10,11 +10,6 @@ func beanstalkd() Kind {
 			{setting: "binlog", values: []string{"none"}, after: BrokerEnded, why: "keeps jobs only in memory", remedy: "always"},
 			{setting: "binlog", values: []string{"50ms"}, after: PowerWasLost, why: "acknowledges a job before it is synced, so a power loss can lose it", remedy: "always"},
 		},
-		fragile: map[Fragility]string{
-			FragileDirectory: "beanstalkd does not sync the directory of a new binlog file.",
-			FragileWrite:     "After a failed write, beanstalkd turns its binlog off and goes on acknowledging (its issue 536).",
-			FragileSync:      "beanstalkd ignores a failed sync (its issue 477).",
-		},
 		Logins:       Logins{Advice: "its protocol has no login, so only the TLS keys apply, for a tunnel in front of it"},
 		Model:        "A single beanstalkd server. It has no topics, so each channel is a tube, and a producer puts every message into all tubes.",
 		Installation: "`pestle systems install` unpacks the beanstalkd package from apt, so it requires Debian or Ubuntu. If no release is installed, Pestle uses the `beanstalkd` on `PATH`.",

@@ -4,10 +4,10 @@ package target
 
 import "strings"
 
-// Fragility is a fault that some systems do not survive with any setting.
+// Fragility is a fault that a vendor disclaims even for its recommended durable setup. A known bug is a Trigger.
 type Fragility string
 
-// Values of a Fragility. All but FragileTear have the name of a hazard.
+// Values of a Fragility. Each has the name of a hazard.
 const (
 	FragileKill      Fragility = "node-crash"         // any kill or power loss
 	FragileBlackout  Fragility = "cluster-power-loss" // a power loss of all brokers
@@ -17,7 +17,6 @@ const (
 	FragileStop      Fragility = "graceful-stop"      // a graceful stop
 	FragileDelay     Fragility = "delayed-messages"   // a crash while a message is delayed
 	FragileHandover  Fragility = "redelivery"         // a consumer that dies and never returns
-	FragileTear      Fragility = "torn-write"         // a power loss that tears a write
 )
 
 // FragileHazards returns the hazards that a system file can list under promises.not.

@@ -11,10 +11,6 @@ func rabbitmq() Kind {
 			{setting: "messages", values: []string{"transient"}, after: BrokerEnded, why: "lets a classic queue drop its messages in a restart", remedy: "persistent"},
 			{setting: "queues", values: []string{"mirrored"}, after: BrokerEnded, cluster: true, why: "can promote a mirror that lacks confirmed messages", remedy: "quorum"},
 		},
-		fragile: map[Fragility]string{
-			FragileDirectory: "RabbitMQ 3.10.8 has lost confirmed messages when all unsynced changes of directories were undone.",
-			FragileSync:      "RabbitMQ 3.10.8 has failed to start after a failed sync and a power loss.",
-		},
 		WithoutHTTP: Reasons{}.and("only the management API lists the queues and their leaders", Leader, MetadataLeader, TopicAdmin),
 		Logins:      Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
 		Names:       []string{"queue", "queue_type", "exchange_type", "routing_key", "content_type"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "amqp://guest:guest@",

@@ -11,10 +11,6 @@ func redis() Kind {
 			{setting: "appendfsync", values: []string{"everysec", "no"}, after: PowerWasLost, why: "acknowledges a message before it is synced, so a power loss can lose it", remedy: "always"},
 			{setting: "acks", values: []string{"primary"}, after: BrokerEnded, cluster: true, why: "acknowledges a message before the replicas have it, so a failover can lose it", remedy: "all"},
 		},
-		fragile: map[Fragility]string{
-			FragileSync: "A power loss after a failed sync leaves a file that Redis does not load until an operator repairs it.",
-			FragileTear: "Redis does not load a torn file until an operator repairs it.",
-		},
 		Logins: Logins{Password: true, PasswordAlone: true, Advice: "it takes password_env or password_file, with user for an ACL user"},
 		Names:  []string{"group", "field"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "redis://",
 		Model:        "Redis Streams. A topic is a stream, and a channel is a consumer group. A three-node cluster has a primary and two replicas, with a sentinel that handles failover.",

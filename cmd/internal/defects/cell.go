@@ -19,9 +19,6 @@ func (c cell) usesTiny() bool { return c.row.tiny != nil && c.way.noTiny == "" }
 // needsPlantedBuild reports whether the cell's broker is a defective one of Pestle's.
 func (c cell) needsPlantedBuild() bool { return !c.usesTiny() && !c.row.isSound() }
 
-// needsUnlimitedBuild reports whether the cell's broker must get the faults that beanstalkd does not survive.
-func (c cell) needsUnlimitedBuild() bool { return c.usesTiny() && c.way.inContainers }
-
 // whyImpossible returns the reason why the cell cannot exist, or "".
 func (c cell) whyImpossible() string {
 	switch {

@@ -42,9 +42,6 @@ func (p *programs) build(ctx context.Context, cells []cell) error {
 		if c.needsPlantedBuild() && !slices.Contains(wanted, c.row.own.bug) {
 			wanted = append(wanted, c.row.own.bug)
 		}
-		if c.needsUnlimitedBuild() && !slices.Contains(wanted, unlimitedBeanstalkd) {
-			wanted = append(wanted, unlimitedBeanstalkd)
-		}
 	}
 	if len(wanted) == 0 {
 		return nil

@@ -28,7 +28,7 @@ func (t *trial) testProject(ctx context.Context) (_ observation, err error) {
 	if err := t.mustRun(ctx, t.programs.pestle, "init", "--compose", "compose.yaml"); err != nil {
 		return observation{}, err
 	}
-	return t.runCampaign(ctx, t.harness(), t.kind(), "stack.yaml", "--seeds", "1", "--set", permission)
+	return t.runCampaign(ctx, t.programs.pestle, t.kind(), "stack.yaml", "--seeds", "1", "--set", permission)
 }
 
 // importImage makes an image that has only the broker, which is named after its kind.

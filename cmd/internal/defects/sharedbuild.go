@@ -11,7 +11,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -24,20 +23,6 @@ const switchName = "plantedDefect"
 // withoutShrinking is added to cmd/pestle. A campaign would spend a CPU-minute on each red cell.
 const withoutShrinking = "package main\n\nfunc init() { shrinkCPU = 0 }\n"
 
-// unlimitedBeanstalkd is switched on like a bug. It removes the list of the faults that beanstalkd is known
-// not to survive, because the tiny broker has that name in containers, and promises to survive them all.
-const unlimitedBeanstalkd, beanstalkdFile = "unlimited-beanstalkd", "systems/target/beanstalkd.go"
-
-var beanstalkdLimits = regexp.MustCompile(`(?s)\n\t\tfragile: .*?\n\t\t},`)
-
-func withoutBeanstalkdLimits(source string) (variant, error) {
-	text, err := os.ReadFile(filepath.Join(source, beanstalkdFile))
-	if err == nil && !beanstalkdLimits.Match(text) {
-		err = errors.New(beanstalkdFile + " has no field fragile; adapt beanstalkdLimits")
-	}
-	return variant{unlimitedBeanstalkd, beanstalkdLimits.ReplaceAllString(string(text), "")}, err
-}
-
 // sharedBuild is a source tree with several planted bugs, of which the linker switches one on. Pestle
 // is then compiled once, instead of once for each bug.
 type sharedBuild struct {
@@ -47,11 +32,7 @@ type sharedBuild struct {
 }
 
 func newSharedBuild(source string, names []string) (*sharedBuild, error) {
-	unlimited, err := withoutBeanstalkdLimits(source)
-	if err != nil {
-		return nil, err
-	}
-	variants := map[string][]variant{beanstalkdFile: {unlimited}}
+	variants := map[string][]variant{}
 	for _, name := range names {
 		bug, err := bugs.Find(name)
 		if err != nil {
@@ -111,10 +92,7 @@ func (b *sharedBuild) writeOverlay(dir string) (string, error) {
 
 // linkerFlags switches one bug on, or none for "".
 func (b *sharedBuild) linkerFlags(bug string) string {
-	var flags string
-	if bug != unlimitedBeanstalkd {
-		flags = "-X pestle/internal/buildinfo.plantedBug=" + bug
-	}
+	flags := "-X pestle/internal/buildinfo.plantedBug=" + bug
 	for _, dir := range b.packages {
 		flags += fmt.Sprintf(" -X pestle/%s.%s=%s", dir, switchName, bug)
 	}

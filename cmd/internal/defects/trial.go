@@ -48,14 +48,6 @@ func (t *trial) broker() string {
 	return t.programs.pestle
 }
 
-// harness returns the path of the program that tests another program.
-func (t *trial) harness() string {
-	if t.needsUnlimitedBuild() {
-		return t.programs.plantedBuild(unlimitedBeanstalkd)
-	}
-	return t.programs.pestle
-}
-
 func (t *trial) write(name, text string) error {
 	return os.WriteFile(filepath.Join(t.dir, name), []byte(text), 0o644)
 }

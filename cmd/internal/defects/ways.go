@@ -15,8 +15,6 @@ type way struct {
 	method string // for the results page
 	run    func(*trial, context.Context) (observation, error)
 
-	inContainers bool // it runs no system file, so the tiny broker needs a build that has no limits for beanstalkd
-
 	drawsEpisodes bool // each seed tests other combinations with real processes, so a defect gets several
 	hasFilePoints bool // it can start a fault at a file operation
 
@@ -41,8 +39,8 @@ var ways = []way{
 		noTiny: "The simulator runs only Pestle's broker, which has no planted bug for this row.",
 	},
 	{name: "process", run: (*trial).runProcesses, hasFilePoints: true, drawsEpisodes: true, method: "`pestle campaign hazards --world process` as root; the tiny broker gets the same faults through a system file"},
-	{name: "docker", inContainers: true, run: (*trial).runContainers, drawsEpisodes: true, method: "`pestle campaign hazards --world docker --set " + permission + "`"},
-	{name: "compose", inContainers: true, run: (*trial).testProject, drawsEpisodes: true, method: "the scenario that `pestle init` writes for a Compose file with the broker, and the same `--set`"},
+	{name: "docker", run: (*trial).runContainers, drawsEpisodes: true, method: "`pestle campaign hazards --world docker --set " + permission + "`"},
+	{name: "compose", run: (*trial).testProject, drawsEpisodes: true, method: "the scenario that `pestle init` writes for a Compose file with the broker, and the same `--set`"},
 	{
 		name: "sweep", run: (*trial).sweep, hasFilePoints: true, method: fmt.Sprintf("`faults: files`, until the first finding or for %d runs", sweepRuns),
 		noCluster: "A sweep tests one node.",
@@ -65,7 +63,7 @@ func (t *trial) runContainers(ctx context.Context) (observation, error) {
 	return t.runHazards(ctx, "docker", 1, "--set", permission)
 }
 
-// tinySystem is the tiny broker's system file. Unlike beanstalkd, it promises to survive every disk fault.
+// tinySystem is the tiny broker's system file.
 const tinySystem = `name: tiny
 start: [%q, -l, "{host}", -p, "{port}", -b, "{data}", %q]
 client: [python3, %q]
@@ -97,7 +95,7 @@ func (t *trial) runHazards(ctx context.Context, world string, seeds int, flags .
 	args = append(args, flags...)
 	if t.usesTiny() {
 		args = append(args, "--set", "target.kind=beanstalkd", "--set", "target.flags=["+t.tinyFlag()+"]")
-		return t.runCampaign(ctx, t.harness(), t.kind(), args...)
+		return t.runCampaign(ctx, t.programs.pestle, t.kind(), args...)
 	}
 	if t.row.own.inMemory {
 		args = append(args, "--set", "target.durability=memory")

@@ -1,0 +1,169 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pestle/faults"
+	"pestle/internal/form"
+	"pestle/systems/target"
+)
+
+// This file takes the triggers of the known bugs that the key avoid selects out of any scenario.
+
+// avoidedTriggers holds what those triggers take out, apart from fault lines.
+type avoidedTriggers struct {
+	parts    []string          // Parts of episodes, and models of a power loss.
+	trials   []string          // Patterns for the trials of a sweep.
+	topics   []string          // Conditions for the side topics.
+	settings map[string]string // Values that replace those of target.settings.
+}
+
+// knownBugs lists the names of the known bugs of the scenario's system.
+func (s Scenario) knownBugs() (names []string) {
+	for _, trigger := range target.TriggersOf(s.Target.Kind) {
+		names = append(names, trigger.Bug)
+	}
+	return distinct(names)
+}
+
+// namesBug reports whether the reason of an entry of omits or avoidable has a bug's name in parentheses.
+// Such an entry says how its scenario avoids that bug.
+func namesBug(reason, bug string) bool {
+	for _, rest := range strings.Split(reason, "(")[1:] {
+		names, _, _ := strings.Cut(rest, ")")
+		if slices.Contains(strings.Split(names, ", "), bug) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s Scenario) hasEntryFor(bug string) bool {
+	for _, list := range []string{omitsKey, avoidableKey} {
+		for i := range s.file.Count(list) {
+			at := form.Join(list, strconv.Itoa(i))
+			if s.file.Text(at+".name") == bug || namesBug(s.file.Text(at+".reason"), bug) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// withoutKnownTriggers returns the scenario without the triggers that the key avoid selects, and with an
+// omission for each one that it had.
+func (s Scenario) withoutKnownTriggers() Scenario {
+	selected := s.file.List(avoidKey, nil)
+	if len(selected) == 0 {
+		return s
+	}
+	before := s
+	for _, variant := range before.variants() {
+		for _, trigger := range variant.Triggers() {
+			isSelected := slices.Contains(selected, everyTrigger) || slices.Contains(selected, trigger.Bug)
+			if isSelected && !s.hasEntryFor(trigger.Bug) && before.hasTrigger(trigger) {
+				s = s.withoutTrigger(trigger, before.hasNeededFaults(trigger))
+			}
+		}
+	}
+	return s
+}
+
+func (s Scenario) hasTrigger(t target.Trigger) bool {
+	if s.SweepsFiles() {
+		return t.Trials != ""
+	}
+	hasNeeded := s.hasNeededFaults(t)
+	isChanged := func(f faultLine) bool {
+		return f.chance > 0 && (hasNeeded && s.isLineAmong(f, t.Faults) || s.needsOtherModel(f, t))
+	}
+	return slices.ContainsFunc(s.faults, isChanged) || s.mayHaveParts(t.Parts) ||
+		t.Topics != "" && s.hasKey(topicsKey) || t.Settings != nil && hasNeeded
+}
+
+// mayHaveParts reports whether an episode of some seed can have one of the parts.
+func (s Scenario) mayHaveParts(parts []string) bool {
+	if !s.listsEpisodes() {
+		return s.hasEpisodes() && len(without(parts, s.omittedParts...)) > 0
+	}
+	for i := range s.file.Count(episodesKey) {
+		if s.listedEpisode(i, s.most).hasAnyOf(parts) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasAnyOf reports whether the episode has one of the parts, models of a power loss or second blows.
+func (e Episode) hasAnyOf(parts []string) bool {
+	own := e.parts()
+	return slices.ContainsFunc(append(own[:], e.Details.Model, e.Details.Again), func(part string) bool { return slices.Contains(parts, part) })
+}
+
+// hasNeededFaults reports whether the scenario has the further faults without which a trigger is harmless.
+func (s Scenario) hasNeededFaults(t target.Trigger) bool {
+	for _, kinds := range t.Needs {
+		isBlow := slices.ContainsFunc(blows(), func(blow faults.Kind) bool { return slices.Contains(strings.Fields(kinds), string(blow)) })
+		isListed := slices.ContainsFunc(s.faults, func(f faultLine) bool { return f.chance > 0 && s.isLineAmong(f, kinds) })
+		if !isListed && (!isBlow || !s.hasEpisodes()) {
+			return false
+		}
+	}
+	return true
+}
+
+// isLineAmong reports whether a line is for a broker, and a list of KIND or KIND/ACTION has it.
+func (s Scenario) isLineAmong(f faultLine, kinds string) bool {
+	action := f.admin.action
+	if faults.Kind(f.kind) == faults.Topics {
+		action = cmp.Or(action, faults.ActionRecreate)
+	}
+	words := strings.Fields(kinds)
+	return s.isForBrokers(f) && (slices.Contains(words, f.kind) || slices.Contains(words, f.kind+"/"+action))
+}
+
+func (s Scenario) isForBrokers(f faultLine) bool {
+	return slices.ContainsFunc(s.candidates(f.target), func(process string) bool {
+		role, _ := faults.TargetRole(process)
+		return role == faults.Broker
+	})
+}
+
+func (s Scenario) needsOtherModel(f faultLine, t target.Trigger) bool {
+	return isPowerLoss(f) && s.isForBrokers(f) && (slices.Contains(t.Parts, f.admin.model) || t.Plain && f.admin.model == "")
+}
+
+func (s Scenario) withoutTrigger(t target.Trigger, hasNeeded bool) Scenario {
+	s.faults = slices.Clone(s.faults)
+	for i, f := range s.faults {
+		if hasNeeded && s.isLineAmong(f, t.Faults) {
+			s.faults[i].chance = 0
+		}
+		if s.needsOtherModel(f, t) {
+			s.faults[i].admin.model = t.Model
+		}
+	}
+	s.avoided.parts = distinct(slices.Concat(s.avoided.parts, t.Parts))
+	s.omittedParts = distinct(slices.Concat(s.omittedParts, t.Parts))
+	if t.Trials != "" {
+		s.avoided.trials = distinct(slices.Concat(s.avoided.trials, strings.Split(t.Trials, ",")))
+	}
+	if t.Topics != "" {
+		s.avoided.topics = distinct(append(s.avoided.topics, t.Topics))
+	}
+	if t.Settings != nil && hasNeeded {
+		settings := maps.Clone(t.Settings)
+		maps.Copy(settings, s.avoided.settings)
+		s.avoided.settings = settings
+	}
+	if !slices.ContainsFunc(s.knownOmissions, func(o Omission) bool { return o.Name == t.Bug }) {
+		s.knownOmissions = append(slices.Clip(s.knownOmissions), avoidedOmission(t.Bug, t.Reason))
+	}
+	return s
+}

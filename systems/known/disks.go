@@ -1,0 +1,79 @@
+package known
+
+import (
+	"regexp"
+	"strings"
+)
+
+// This file lists the bugs that failing disks and strict power losses show in a whole run.
+
+// The violations that follow when a broker has lost a part of its log, or cannot read it.
+const (
+	finishLost  = " ack-finality confirmed-finish delivery-guarantee/unexplained-redelivery "
+	vanished    = " no-data-loss/topic-vanished no-data-loss/channel-vanished "
+	damagedBody = " no-phantom-messages/unknown-damaged-body no-data-corruption "
+	cannotStart = stalled + notReady + "comes-back/broker-exited"
+)
+
+const failedWrite = "disk-full disk-write-short file-error"
+
+var undoneNames = regexp.MustCompile(`directory changes: [1-9]\d* of`)
+
+// undidNames reports whether the trigger's last fault has undone changes of directories, after the ack of
+// the violation's message.
+func (s sighting) undidNames() bool {
+	return undoneNames.MatchString(s.last().Note) && s.ackedBetween(0, s.last().To)
+}
+
+// logged returns the evidence that the trigger's last target has logged a text.
+func logged(text string) func(sighting) bool {
+	return func(s sighting) bool { return strings.Contains(s.Logs[s.last().Target], text) }
+}
+
+func beanstalkdDiskBugs() []signature {
+	directory := Bug{"beanstalkd-directory", "a power loss removes a new binlog file, whose directory was not synced", "", "beanstalkd-112-a-strict-power-loss-removes-a-new-binlog-file"}
+	return []signature{{
+		Bug: beanstalkd536, system: "beanstalkd", trigger: []step{{kinds: failedWrite}, {kinds: down}}, causes: lost + finishLost,
+		evidence: func(s sighting) bool {
+			turnedOff := logged("in filewrite")(s) || logged("in filewopen")(s)
+			return turnedOff && s.ackedBetween(s.trigger[0].From, s.last().To)
+		},
+	}, {
+		Bug: beanstalkd477, system: "beanstalkd", trigger: []step{{kinds: "fsync-error"}, {kinds: "power-loss"}}, causes: lost + finishLost,
+		evidence: func(s sighting) bool { // it does not read a file beyond the hole
+			return logged("in walsync: fsync")(s) && s.ackedBetween(s.trigger[0].From, s.last().To)
+		},
+	}, {
+		Bug: directory, system: "beanstalkd", trigger: []step{{kinds: "power-loss"}}, causes: lost + finishLost,
+		evidence: func(s sighting) bool { return s.undidNames() && strings.Contains(s.last().Note, `"binlog.`) },
+	}, {
+		Bug: beanstalkdTornJob, system: "beanstalkd", trigger: []step{{kinds: "kill power-loss " + failedWrite}}, causes: damagedBody,
+		evidence: func(s sighting) bool { return s.Acked == 0 }, // a job that was never written whole
+	}}
+}
+
+func rabbitMQDiskBugs() []signature {
+	const section = "rabbitmq-3108-a-total-power-loss-empties-a-quorum-queue"
+	return []signature{{
+		Bug: rabbitMQFeatureFlags, system: "rabbitmq", trigger: []step{{kinds: "power-loss"}}, causes: cannotStart,
+		evidence: logged("try_to_read_enabled_feature_flags_list"),
+	}, {
+		Bug: rabbitMQ16422, system: "rabbitmq", trigger: []step{{kinds: failedWrite}}, causes: lost,
+		evidence: logged("is gone. Stopping its top level supervisor"),
+	}, {
+		Bug:    Bug{"rabbitmq-directories", "a power loss undoes changes of directories that the node has not synced", "", section},
+		system: "rabbitmq", before: "4.0", trigger: []step{{kinds: "power-loss"}}, causes: lost + vanished + cannotStart,
+		evidence: sighting.undidNames,
+	}, {
+		Bug:    Bug{"rabbitmq-failed-sync", "a node cannot start after a failed sync and a power loss", "", section},
+		system: "rabbitmq", before: "4.0", trigger: []step{{kinds: "fsync-error"}, {kinds: "power-loss"}}, causes: cannotStart,
+		evidence: func(s sighting) bool { return s.trigger[0].Target == s.last().Target && logged("BOOT FAILED")(s) },
+	}, {
+		Bug:    Bug{"rabbitmq-binding", "a power loss undoes a confirmed binding", "", "rabbitmq-3108-a-power-loss-undoes-a-confirmed-binding"},
+		system: "rabbitmq", before: "4.2", trigger: []step{{kinds: "power-loss"}}, causes: "no-data-loss/acked-message-lost",
+		evidence: func(s sighting) bool { // the messages arrive after the restart, and before a consumer repeats the binding
+			isFlushed := s.Target.Settings["bindings"] == "flushed"
+			return !isFlushed && logged("previous_log repaired")(s) && s.ackedBetween(s.last().To, s.last().To+minute)
+		},
+	}}
+}
