@@ -12,6 +12,7 @@ import (
 
 // Certain returns the properties that are violated whatever follows, in catalog order. Each has only
 // its Slug and its first violation. Unlike Verdict, it leaves out what a later event may still excuse.
+// The exception is a stranded message, which violates no-data-loss in place of drain if it proves to be lost.
 func (c *Checker) Certain() (list []Property) {
 	for _, p := range []struct {
 		slug  string
@@ -25,7 +26,7 @@ func (c *Checker) Certain() (list []Property) {
 		{ConsumerProgress, c.consuming.list},
 		{DeliveryGuarantee, c.guarantee.list},
 		{AckFinality, c.finality.list},
-		{Drain, c.drain.list},
+		{Drain, append(c.drain.stranded.first(), c.drain.list...)},
 		{FlowControl, c.flow.list},
 		{NotEarly, c.notEarly.list},
 		{PositionConsistency, c.positions.list},

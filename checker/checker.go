@@ -109,6 +109,7 @@ func New(cfg Config) *Checker {
 	c.producing.each = make([]windowSends, len(c.run.producers))
 	c.consuming.each = make([]windowStream, len(c.run.streams))
 	c.drain = drain{emptied: make([]bool, len(c.run.streams)), left: make([]string, len(c.run.streams)), work: make([]int64, len(c.run.streams))}
+	c.drain.stranded.run, c.drain.loss = c.run, &c.loss
 	for _, p := range c.properties() {
 		*p.shared = c.run
 	}
@@ -175,6 +176,7 @@ func (c *Checker) checkEvent(e *history.Event) error {
 	c.calls.expireLateCalls()
 	c.run.judgeDue()
 	c.settle()
+	c.drain.stranded.watch()
 	if err := c.directories.observe(e); err != nil {
 		return err
 	}
@@ -209,6 +211,8 @@ func (c *Checker) checkEvent(e *history.Event) error {
 			return err
 		}
 		c.hazards.note(e)
+		c.drain.stranded.note(e)
+		c.refusals.note(e)
 		return c.note(e)
 	}
 	return fmt.Errorf("unknown event type")

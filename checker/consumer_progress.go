@@ -236,7 +236,7 @@ func (s *stream) busyUntil(now int64) int64 {
 // waitedSince reports whether the channel has existed, unpaused and with healthy consumers,
 // since t.
 func (s *stream) waitedSince(t int64) bool {
-	return !s.ephemeral && !s.gone && s.createdAt < t && s.firstReader > 0 && s.firstReader <= t &&
+	return !s.ephemeral && !s.gone && !s.absent && s.createdAt < t && s.firstReader > 0 && s.firstReader <= t &&
 		!slices.ContainsFunc(s.consumers, func(by *consumer) bool {
 			return by.since(t, anyDisruption)|by.links.any.since(t, anyDisruption&^lost) != 0
 		})

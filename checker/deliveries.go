@@ -90,6 +90,7 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 		c.claims.duplicates++
 	}
 	c.consuming.consumed(m, s, e, first)
+	c.drain.stranded.delivered(m, s)
 	if first {
 		c.ordering.firstConsume(m, s, by, conn, e)
 		c.run.recordCatchUp(m, s)
@@ -206,6 +207,7 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	}
 	if e.Ev == history.Finish || e.Ev == history.Requeue {
 		s.answered = e.T
+		c.drain.stranded.answered(m, s)
 	}
 	switch {
 	case e.Ev == history.Requeue && (d.by != by || d.requeuedAt > 0): // The requeue is for an earlier delivery.
@@ -296,6 +298,7 @@ func (c *Checker) settleFinish(s *stream, f settling) {
 	proven := original && m.arrivals[s.slot].final > 0 // If later deliveries showed that the FIN was committed, a lost connection cannot undo it.
 	toFormerLeader := d.rivalDue > 0                   // The new leader may still wait for the answer to its own delivery.
 	mayBeLost := toFormerLeader || c.guarantee.finishedTooLate(d) || c.run.onPath(gone|lost, deliveryPath{d.by, d.broker, d.deliveredAt}) != 0
+	mayBeLost = mayBeLost || c.run.failedToStoreFinish(d) != 0
 	d.certainty = durable
 	if !proven && mayBeLost {
 		d.certainty = unsure

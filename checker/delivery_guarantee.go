@@ -18,7 +18,7 @@ func declareDeliveryGuarantee() declaration {
 			Slug: DeliveryGuarantee, Class: Safety,
 			Statement:  "every duplicate is explained by a retry, requeue, timeout or fault, and a refused message is never read",
 			Needs:      "the run must deliver a message; with at-least-once delivery, some message must also be retried, redelivered or in flight during a fault; with idempotent delivery, the target must recognize some retry as a duplicate",
-			Exemptions: "a redelivery is allowed if a process, network or clock fault hit the consumer, the delivering broker or their link after the previous delivery; a fault on a follower does not count; a target that forwards messages between its queues may redeliver without a fault; a retry may be stored again once the target's rules let it forget the idempotency key",
+			Exemptions: "a redelivery is allowed if a process, network or clock fault hit the consumer, the delivering broker or their link after the previous delivery; a fault on a follower does not count; a disk error may lose a finish of that time; a target that forwards messages between its queues may redeliver without a fault; a retry may be stored again once the target's rules let it forget the idempotency key",
 			Headline:   "Message {id} was delivered more often than any retry, requeue or fault can explain",
 		},
 		causes: []Cause{
@@ -122,6 +122,7 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 	case p.run.isFromSummary(d) && p.excuse(p.run.disruptedSince(s, d.deliveredAt)): // The checker kept only a summary of this old message, so its previous consumer is unknown.
 	case p.excuse(p.run.onPath(causesRedelivery, ways...) | s.since(d.deliveredAt+1, reassignment)):
 	case p.excuse(p.electedInTransit(d)):
+	case p.excuse(p.run.failedToStoreFinish(d)):
 	case !p.run.cfg.Exact && p.excuse(p.run.onBrokers.since(d.broker, max(m.firstAttempt(), d.deliveredAt-noticeLag), badClock)): // The message timeout started before the delivery arrived, so a slightly earlier clock fault can explain it.
 	case p.excuse(forwardedAgain.when(p.run.cfg.Duplication.Forwards)):
 	default:
@@ -133,6 +134,12 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		timedOut := p.timeoutBeforeFinish(m, d, e)
 		p.run.suspect(&p.findings, lag, violation, func() excuseCause { return onPaths() | timedOut() })
 	}
+}
+
+// failedToStoreFinish returns the excuse of a disk error at the time of a finish. The broker may then
+// have dropped the finish without a restart.
+func (r *run) failedToStoreFinish(d *delivery) excuseCause {
+	return r.onBrokers.any.during(d.finished, d.finished+settleTime, diskError.when(d.finished > 0))
 }
 
 // electedInTransit returns the excuse of an election while the delivery d was held up on its

@@ -18,7 +18,7 @@ func declareDrain() declaration {
 	return declaration{
 		Entry: Entry{
 			Slug: Drain, Class: Liveness,
-			Statement:  "after the producers stop, the backlog reaches zero before the drain phase ends, and a work queue then stores no message",
+			Statement:  "after the producers stop, the backlog reaches zero before the drain phase ends, and a work queue then stores no message; after an episode, each channel delivers the acked messages within their lease and the recovery bound",
 			Needs:      "a completed drain phase",
 			Exemptions: "no fault justifies a violation; a work queue keeps a message that may have reached its limit of deliveries; the result is inconclusive if the consumers were busy throughout, the status queries were slow and every message was finished, or the machine held up the brokers for half of the phase; a target that cannot count its backlog must have every acked message finished",
 			Headline:   "Messages were left in the backlog although there was time to deliver them all",
@@ -27,6 +27,7 @@ func declareDrain() declaration {
 			{Drain, causeBacklogNotDrained, "1840f358", nil, "backlog not empty at the end of the drain phase"},
 			{Drain, causeFinishedMessageKept, "5b0a626f", nil, "a work queue still stores a message that every channel finished"},
 			{Drain, causeMessageStuck, "94e7cd4a", nil, "a work queue stores a message that it does not deliver"},
+			{Drain, CauseMessageStranded, "782e8502", nil, "acked message not delivered after an episode, although no fault was active"},
 		},
 		counters: []Counter{
 			{Drain, "channels-drained", "channels drained", "channel drained"},
@@ -47,6 +48,9 @@ func declareDrain() declaration {
 type drain struct {
 	run *run
 	findings
+	stranded stranded
+	loss     *noDataLoss
+
 	began   int64 // Start time of the drain; 0 if it has not started.
 	ended   int64
 	emptied []bool   // Whether each channel was seen empty.
@@ -164,7 +168,7 @@ func (p *drain) end(now int64) {
 }
 
 func (p *drain) result() rawResult {
-	j := rawResult{findings: p.run.conclude(&p.findings), exposure: counts{"channels-drained": p.drained}}
+	j := rawResult{findings: p.stranded.addTo(p.run.conclude(&p.findings), p.loss), exposure: counts{"channels-drained": p.drained}}
 	if p.drained < int64(len(p.run.streams)) && !p.cutShort { // Otherwise the drain ended before its bound.
 		j.bounds = Bounds{boundDrain: p.ended - p.began}
 	}

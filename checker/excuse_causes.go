@@ -41,6 +41,7 @@ const (
 	slowCluster
 	rejoining
 	lateRequest
+	flooded
 
 	// The remaining causes follow from the state of one message, channel or window, so no
 	// scope records them.
@@ -145,6 +146,7 @@ func Excuses() []Excuse {
 		{"cluster-slow", "the brokers or the harness were too slow for checks that depend on time", "the side topics", atOnce},
 		{"broker-rejoining", "a restarted broker was rejoining a cluster that then offers messages to its dead consumers, as a quorum queue does", "the order of marked redeliveries on the channels that the broker had served", "when the broker is ready"},
 		{"unanswered-request", "an unanswered removal, finish, reset or deletion of a consumer may have been executed late", "the side topic, or one of its lanes", late},
+		{"flood", "the producers sent as fast as they could, and beyond the target's size limit", "the sends and their connections", "when the brokers serve again after the episode"},
 		{"message-timeout", "a delivery may have timed out", message, "at its next delivery"},
 		{"stale-delivery", "a delivery or response may have crossed a newer one", message, "at its next delivery"},
 		{"backlog", "a message waited behind others", message, "when the channel is idle or delivers a newer message; for a send, when the earlier sends are acked"},

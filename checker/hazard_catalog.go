@@ -22,6 +22,16 @@ const (
 	HazardReplicaRead      = "replica-read"
 	HazardGracefulStop     = "graceful-stop"
 	HazardDelayedMessages  = "delayed-messages"
+	HazardConnectionLoss   = "connection-loss"
+	HazardLargeBacklog     = "large-backlog"
+	HazardReadError        = "read-error"
+)
+
+const (
+	// LargeBacklog is the number of unfinished messages from which a backlog is large.
+	LargeBacklog = 1000
+	// largeMessage is the size from which a message is large, in bytes.
+	largeMessage = 256 << 10
 )
 
 // HazardEntry describes one hazard.
@@ -89,6 +99,15 @@ func Hazards() []HazardEntry {
 	}, {
 		Name: HazardDelayedMessages, Means: "a broker crashes while a message is deferred, or requeued with a delay", Finds: "a delay that is kept only in memory",
 		Example: "{kind: kill, target: broker, for: 500ms, when: last}, on a channel with requeue: 20% and requeue_delay: 3s",
+	}, {
+		Name: HazardConnectionLoss, Means: "the connections of a producer and of a consumer break while they carry messages, and both ends live on", Finds: "a message that is lost with its connection",
+		Example: "{kind: reset, target: producer, times: 3}, {kind: reset, target: consumer, times: 3}",
+	}, {
+		Name: HazardLargeBacklog, Means: "a broker restarts over at least 1,000 waiting messages, and was offered one of at least 256 KiB", Finds: "a limit that drops messages in silence",
+		Example: "episodes: [{queue: large, blow: kill}]",
+	}, {
+		Name: HazardReadError, Means: "reads fail while a broker restarts over a backlog", Finds: "a read error that is taken for the end of the data",
+		Example: "episodes: [{impairment: failing-reads, blow: kill}]",
 	}}
 }
 

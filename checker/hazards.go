@@ -9,8 +9,8 @@ import (
 )
 
 // This file derives the hazards from the history. outages.go has the evidence of those that end a
-// broker, failovers.go of those in a running cluster, delays.go of delayed messages, and this file of
-// those that hold a message.
+// broker, failovers.go of those in a running cluster, delays.go of delayed messages, connection_losses.go
+// of broken connections, and this file of those that hold a message.
 
 // hazards collects the evidence of all hazards. It reports no violation.
 type hazards struct {
@@ -18,6 +18,7 @@ type hazards struct {
 	outages   outages
 	failovers failovers
 	delays    delays
+	broken    connectionLosses
 	replicas  *replicaBacklog
 	holders   []holder // By the index of the consumer.
 
@@ -85,6 +86,9 @@ func (h *hazards) note(e *history.Event) {
 		}
 	case history.NoteRestarted:
 		h.outages.restarted(h.run.brokers.of(e.Target))
+		h.outages.starting(h.run.brokers.of(e.Target), true)
+	case history.NoteReady:
+		h.outages.starting(h.run.brokers.of(e.Target), false)
 	case history.NoteLeads, history.NoteLeader:
 		h.failovers.led(runnote.Read[runnote.Leads](e).Group, h.run.brokers.of(e.Target), h.replicas.moving == nil)
 	case history.NoteMetMessages:
@@ -99,6 +103,7 @@ func (h *hazards) faultBegan(f *fault, variant string) {
 	if by := h.run.consumerByName[f.target]; by != nil && f.cause == killed {
 		h.holders[by.index].diedAt = h.run.now
 	}
+	h.broken.faultBegan(h.run, f)
 	if !h.run.isClient(f.target) && !h.run.isClient(f.peer) {
 		h.outages.faultBegan(f, variant)
 		h.failovers.faultBegan(f)
@@ -210,7 +215,7 @@ func (h *hazards) result(couldShowLoss, stranded, unavailable bool) []Hazard {
 
 // evidence returns how often each hazard has occurred.
 func (h *hazards) evidence(stranded bool) counts {
-	seen := counts{HazardLeaseExpiry: h.expired, HazardDelayedMessages: h.delays.count(stranded)}
+	seen := counts{HazardLeaseExpiry: h.expired, HazardDelayedMessages: h.delays.count(stranded), HazardConnectionLoss: h.broken.count()}
 	seen[HazardReplicaRead], _ = h.replicas.evidence()
 	h.failovers.count(seen)
 	abandoned, oldestMissing := h.abandoned, int64(never)

@@ -68,6 +68,7 @@ type arrival struct {
 	consumed    bool
 	finished    bool  // A consumer finished the message at least once.
 	notExpected bool  // The channel need not deliver the message: it did not exist, or discarded the message.
+	stranded    bool  // The message was reported as not delivered after an episode.
 	stored      int64 // Time when the target last reported that it still stores the message; 0 if never.
 
 	final   int64 // Time when the FIN became known to be durable; 0 if it is not.
@@ -222,10 +223,14 @@ func (m *message) finishCertainty() certainty {
 
 // waitingList is a linked list of the acked messages that some channel has not finished, in
 // ack order.
-type waitingList struct{ first, last *message }
+type waitingList struct {
+	first, last *message
+	length      int
+}
 
 func (l *waitingList) push(m *message) {
 	m.isWaiting = true
+	l.length++
 	m.prev, m.next = l.last, nil
 	if l.last == nil {
 		l.first = m
@@ -250,6 +255,7 @@ func (l *waitingList) remove(m *message) {
 		m.next.prev = m.prev
 	}
 	m.isWaiting, m.prev, m.next = false, nil, nil
+	l.length--
 }
 
 // fingerprint returns a 64-bit hash of s, computed eight bytes at a time. A collision can

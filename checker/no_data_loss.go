@@ -353,7 +353,7 @@ func (p *noDataLoss) lost(s *stream, found *findings) (expired int64) {
 			}
 		}
 	}
-	slices.SortStableFunc(absent, func(a, b *message) int { return cmp.Compare(p.due(a, s), p.due(b, s)) }) // Sort by due time: the remaining backlog is assumed to be the messages due last.
+	slices.SortStableFunc(absent, func(a, b *message) int { return cmp.Compare(p.run.dueOn(a, s), p.run.dueOn(b, s)) }) // Sort by due time: the remaining backlog is assumed to be the messages due last.
 	if left == math.MaxInt {
 		left = p.countNotDue(absent, s, since)
 	} else if p.proven(s) {
@@ -377,12 +377,19 @@ func (p *noDataLoss) lost(s *stream, found *findings) (expired int64) {
 // mayLackFinish reports whether the finish of a delivery may be among the lines that the history is missing.
 func (r *run) mayLackFinish(a *arrival) bool { return a.consumed && r.lostLines > 0 }
 
-// due returns the latest time at which m becomes ready for delivery or redelivery on s.
-func (p *noDataLoss) due(m *message, s *stream) int64 {
+// hasLost reports whether channel s has definitely lost a message.
+func (p *noDataLoss) hasLost(s *stream) bool {
+	var found findings
+	p.lost(s, &found)
+	return found.total > 0
+}
+
+// dueOn returns the latest time at which m becomes ready for delivery or redelivery on s.
+func (r *run) dueOn(m *message, s *stream) int64 {
 	due := m.ackedLast + m.deferral
 	for i := range m.deliveries {
 		if d := &m.deliveries[i]; d.stream == s.index {
-			due = max(due, d.due, max(d.deliveredAt, d.leased)+p.run.lease())
+			due = max(due, d.due, max(d.deliveredAt, d.leased)+r.lease())
 		}
 	}
 	return due
@@ -391,7 +398,7 @@ func (p *noDataLoss) due(m *message, s *stream) int64 {
 // countNotDue returns how many of the messages were not yet due on s at time t.
 func (p *noDataLoss) countNotDue(list []*message, s *stream, t int64) (n int) {
 	for _, m := range list {
-		if p.due(m, s) > t {
+		if p.run.dueOn(m, s) > t {
 			n++
 		}
 	}

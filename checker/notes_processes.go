@@ -13,6 +13,11 @@ func (c *Checker) processNote(e *history.Event) error {
 		c.recordDisconnected(e)
 	case history.NoteStopped:
 		c.recordExit(e.Src)
+	case history.NoteUnread:
+		if s := c.run.streamNamed(e.Topic, e.Channel); s != nil {
+			c.consuming.close(s, resting)
+			s.absent = true
+		}
 	case history.NoteReady:
 		c.recoveries.recordReady(c.run.brokers.of(e.Target))
 		c.recordFirstStart(c.run.brokers.of(e.Target))

@@ -44,6 +44,8 @@ type brokerLife struct {
 
 	failedWrite failedCall // The first since it last exited or crashed.
 	failedSync  failedCall // The first since it last lost power.
+	failsReads  *fault     // The active fault that has failed a read; nil if there is none.
+	isStarting  bool       // It has been restarted, and is not ready yet.
 }
 
 // failedCall is a failed call on a file that holds messages.
@@ -65,6 +67,8 @@ type outages struct {
 	lives     []brokerLife // By broker number.
 	instances map[string]instance
 	survivors [3]int64 // Number of messages that are evidence, for each of crashKinds.
+
+	largeSentAt int64 // Time of the latest send of a large message; 0 if there was none.
 }
 
 // crashKinds lists the kinds of fault that must meet a backlog if a plan has them.
@@ -95,7 +99,13 @@ func (o *outages) add(x outage) {
 func (o *outages) faultBegan(f *fault, variant string) {
 	broker := o.run.brokers.of(f.target)
 	life := o.life(broker)
+	if f.cause&gone != 0 && o.hasLargeBacklog() {
+		o.add(o.outageOfOne(HazardLargeBacklog, f, broker))
+	}
 	switch {
+	case faults.Kind(f.kind) == faults.DiskReadError:
+		life.failsReads = f
+		o.followReadError(broker)
 	case f.cause == killed:
 		life.crash = f
 		life.undoesDirectories = variant == history.UndoesDirectories
@@ -104,6 +114,32 @@ func (o *outages) faultBegan(f *fault, variant string) {
 		o.add(o.outageOfOne(HazardGracefulStop, f, broker))
 	case variant != history.KeepsData && variant != history.OnOtherFiles:
 		life.recordError(f, f.began)
+	}
+}
+
+func (o *outages) attempted(e *history.Event) {
+	if e.Size >= largeMessage {
+		o.largeSentAt = e.T
+	}
+}
+
+// hasLargeBacklog reports whether many messages wait, and a large one was sent since the oldest of them.
+func (o *outages) hasLargeBacklog() bool {
+	waiting := &o.run.waiting
+	return waiting.length >= LargeBacklog && o.largeSentAt >= waiting.first.firstAttempt()
+}
+
+// starting records whether a broker is between its restart and its readiness.
+func (o *outages) starting(broker int, isStarting bool) {
+	o.life(broker).isStarting = isStarting
+	o.followReadError(broker)
+}
+
+// followReadError adds an outage if a broker's reads fail during its start.
+func (o *outages) followReadError(broker int) {
+	if life := o.life(broker); life.isStarting && life.failsReads != nil {
+		o.add(outage{hazard: HazardReadError, broker: broker, causes: []*fault{life.failsReads}, began: o.run.now, resumed: o.run.now})
+		life.failsReads = nil
 	}
 }
 
@@ -188,6 +224,9 @@ func (o *outages) followError(failure *failedCall, hazard string, broker int) {
 }
 
 func (o *outages) faultEnded(f *fault) {
+	if faults.Kind(f.kind) == faults.DiskReadError {
+		o.life(o.run.brokers.of(f.target)).failsReads = nil
+	}
 	if f.cause&gone != 0 {
 		broker := o.run.brokers.of(f.target)
 		o.life(broker).crash = nil

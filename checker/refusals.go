@@ -21,7 +21,7 @@ func declareRefusals() declaration {
 			Slug: Refusals, Class: Safety,
 			Statement:  "the target does not refuse or ignore a send, or close a connection, unless there is a fault",
 			Needs:      "the history must have at least one event",
-			Exemptions: "errors are allowed for the length of the recovery bound after an admin operation or a fault on any broker or the client, and while a restarted broker is within the deadline that comes-back gives it; a broker with damaged data may refuse until it shows that it is sound; the time for an answer starts when the producer's earlier sends are acked",
+			Exemptions: "errors are allowed for the length of the recovery bound after an admin operation, a flood of an episode, or a fault on any broker or the client, and while a restarted broker is within the deadline that comes-back gives it; a broker with damaged data may refuse until it shows that it is sound; the time for an answer starts when the producer's earlier sends are acked",
 			Headline:   "A send was refused or not answered, or a connection was closed, without a cause",
 		},
 		causes: []Cause{
@@ -58,7 +58,18 @@ type refusals struct {
 	refused     int64
 	ended       int64 // Number of consumer connections that closed.
 	unanswered  int64
-	stopping    bool // The run is shutting its clients down.
+	flood       *excuse // The flood of the episode in progress.
+	stopping    bool    // The run is shutting its clients down.
+}
+
+// note handles the notes that begin and end a flood.
+func (p *refusals) note(e *history.Event) {
+	switch e.What {
+	case history.NoteFlood:
+		p.flood = p.run.onWorkload.open(flooded, e.T)
+	case history.NoteSettling, history.NoteEpisodeEnded:
+		p.flood.end(e.T)
+	}
 }
 
 // responseTimeout is how long a target may take to respond to a send, in nanoseconds.
@@ -105,7 +116,7 @@ func (p *refusals) checkProducerError(by *producer, sent int64, ofMajority excus
 	}
 	since := sent - p.run.cfg.Recovery
 	excused := func() excuseCause {
-		return by.since(since, anyDisruption) | p.run.onBrokers.any.since(since, anyDisruption) | p.run.onWorkload.since(since, adminOperation) | p.run.onMajority(sent, ofMajority)
+		return by.since(since, anyDisruption) | p.run.onBrokers.any.since(since, anyDisruption) | p.run.onWorkload.since(since, adminOperation|flooded) | p.run.onMajority(sent, ofMajority)
 	}
 	known := excused() | p.run.onWorkload.since(sent, slowStart) | p.recoveries.mayBeStarting(sent)
 	for broker, connected := range by.brokers {
@@ -132,7 +143,7 @@ func (p *refusals) consumerDisconnected(by *consumer, broker int, e *history.Eve
 	p.run.suspect(&p.findings, noticeLag, newViolation(e, causeConnectionClosed,
 		"%s lost its connection to %s at %s (%.200s), although neither had had a recent fault", e.Src, e.Target, p.run.at(e.T), e.Text), func() excuseCause {
 		return by.since(since, anyDisruption) | by.links.since(broker, since, anyDisruption&^lost) | by.links.since(broker, closed, connectionReset) |
-			p.run.onBrokers.any.since(since, anyDisruption) | p.run.onWorkload.since(since, adminOperation)
+			p.run.onBrokers.any.since(since, anyDisruption) | p.run.onWorkload.since(since, adminOperation|flooded)
 	})
 }
 

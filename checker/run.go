@@ -86,7 +86,7 @@ type stream struct {
 	exists    bool  // The channel is known to exist.
 	gone      bool  // The channel was deleted.
 	paused    bool
-	absent    bool // None of the channel's consumers has started yet.
+	absent    bool // None of the channel's consumers has started yet, or the harness has stopped them all.
 
 	ephemeral      bool
 	maybeAbandoned bool     // The channel is ephemeral and may have lost its last consumer.

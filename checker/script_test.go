@@ -178,7 +178,9 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 	case "stored":
 		e.Topic, e.Channel, e.ID = testTopic, args[0], longID(args[1])
 	case "stopped", "connected", "disconnected", "tick", "replayed", "deaf", "holding", "answering", "credit", "mistake":
-	case "met-messages":
+	case "settling", "episode-ended":
+		e.Ref = 1
+	case "met-messages", "channel-unread":
 	default:
 		err = fmt.Errorf("there is no event %q", words[2])
 	}

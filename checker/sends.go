@@ -48,6 +48,7 @@ func (c *Checker) attempt(e *history.Event) error {
 	p.sentinel = 0 // A new send means that the producer's last message is not known yet.
 	c.producing.attempted(m)
 	c.hazards.failovers.attempted(p)
+	c.hazards.outages.attempted(e)
 	for _, consumed := range c.early.take(e.ID) {
 		s, by := c.run.streamNamed(consumed.Topic, consumed.Channel), c.run.consumerByName[consumed.Src]
 		c.checkConsume(m, s, by, &consumed, false)

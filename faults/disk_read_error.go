@@ -8,7 +8,7 @@ func diskReadError() Spec {
 	return Spec{
 		Kind:     DiskReadError,
 		Class:    OfDisk,
-		Does:     "some reads fail with an I/O error, and may succeed when retried; in the process world, opens of files fail too",
+		Does:     "some reads fail with an I/O error, and may succeed when retried; in the process world, opens of files fail too, a quarter as often",
 		Imitates: "a weak sector or a loose cable",
 		Survives: "no message is lost; one that cannot be read now is delivered later",
 		ForIs:    "the duration of the fault",

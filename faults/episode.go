@@ -19,6 +19,7 @@ const (
 	Waiting    Evidence = "waiting"    // messages of this episode are acknowledged, and its channel has not got them
 	Held       Evidence = "held"       // consumers of the episode's channel have messages that they do not answer
 	Delayed    Evidence = "delayed"    // messages are deferred, or requeued with a delay
+	Large      Evidence = "large"      // the producers have sent many messages in this episode, some of them large
 )
 
 // The evidence of an episode's progress.
@@ -31,10 +32,14 @@ const (
 	Restarted Evidence = "restarted"  // the episode's victims have been started again, or resumed
 	Started   Evidence = "started"    // each of them has then become ready, or has exited
 	TakenOver Evidence = "taken-over" // other consumers have got the messages that the fault's target held
+	Long      Evidence = "long"       // the producers send long messages, and Count more sends have been acknowledged
+	Answered  Evidence = "answered"   // the consumers have answered the messages that they held
+	Served    Evidence = "served"     // the brokers serve every client again
+	Elapsed   Evidence = "elapsed"    // the condition's whole time has passed
 )
 
 func kindsOfEvidence() []Evidence {
-	return []Evidence{Empty, Publishing, Waiting, Held, Delayed, Sends, Acks, Replaced, Struck, Healed, Restarted, Started, TakenOver}
+	return []Evidence{Empty, Publishing, Waiting, Held, Delayed, Large, Sends, Acks, Replaced, Struck, Healed, Restarted, Started, TakenOver, Long, Answered, Served, Elapsed}
 }
 
 // Condition is a wait for evidence.
@@ -64,8 +69,8 @@ func (f Fault) checkEpisode() error {
 	switch {
 	case f.Episode < 0:
 		return fmt.Errorf("episode is %d; episodes are numbered from 1", f.Episode)
-	case f.Episode == 0 && (len(conditions) > 0 || f.ForGood):
-		return fmt.Errorf("the keys await, until and for_good apply only to a fault that sets episode")
+	case f.Episode == 0 && (len(conditions) > 0 || f.ForGood || f.IfUnserved):
+		return fmt.Errorf("the keys await, until, for_good and if_unserved apply only to a fault that sets episode")
 	case f.Episode != 0 && (IsOperation(f.Kind) || f.Group != ""):
 		return fmt.Errorf("an operation, or a fault of a group, cannot be part of an episode; remove the key episode")
 	case f.ForGood && (f.Kind != Kill || role != Consumer):

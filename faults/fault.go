@@ -124,6 +124,8 @@ type Fault struct {
 	// ForGood says that a killed consumer is not started again. The kill hits the consumer of the
 	// target's channel that holds the most messages.
 	ForGood bool `json:"for_good,omitempty"`
+	// IfUnserved says that the last step of an episode is left out if the brokers serve by then.
+	IfUnserved bool `json:"if_unserved,omitempty"`
 
 	// Overlap lets the fault start while its target has other faults, if their kinds allow
 	// it (see Stacks).

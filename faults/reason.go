@@ -23,6 +23,7 @@ const (
 	ReasonClusterSize       Reason = "cluster-size"
 	ReasonRefused           Reason = "refused"
 	ReasonNotRecovered      Reason = "not-recovered"
+	ReasonNotNeeded         Reason = "not-needed"
 	ReasonUnknown           Reason = "unknown"
 )
 
@@ -57,6 +58,8 @@ func (r Reason) Sentence() string {
 		return "the system refused the operation"
 	case ReasonNotRecovered:
 		return "the brokers had not recovered from earlier faults"
+	case ReasonNotNeeded:
+		return "the broker served again without a restart"
 	case ReasonChaosNotStarted:
 		return "the run ended before the chaos phase began"
 	}

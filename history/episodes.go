@@ -2,10 +2,19 @@ package history
 
 import "strings"
 
-// Values of Event.What in the notes about the episodes of a plan. They excuse nothing.
+// Values of Event.What in the notes about the episodes of a plan.
 const (
 	// NoteEpisodeBegan says that the episode with the number Ref has begun.
 	NoteEpisodeBegan = "episode-began"
+	// NoteFlood says that the producers begin to send as fast as they can, with messages that may exceed the
+	// target's size limit. The target may refuse them until it serves again after the episode.
+	NoteFlood = "flood"
+	// NoteUnread says that the harness stops the consumers of Channel, which keeps its backlog until one starts again.
+	NoteUnread = "channel-unread"
+	// NoteSettling says that the episode with the number Ref has had its last fault, and that no other
+	// follows until every channel with a consumer has delivered the messages that were acked before this
+	// note. A broker may keep one for a lost consumer for Defer ns.
+	NoteSettling = "settling"
 	// NoteEpisodeEnded says that the episode with the number Ref is over; see EpisodeEnd.
 	NoteEpisodeEnded = "episode-ended"
 )
@@ -16,6 +25,7 @@ type EpisodeEnd struct {
 	Struck    bool  // its blow took effect
 	Messages  int   // how many messages were then in the episode's state; for an empty queue, how many were left
 	Recovered bool  // the brokers served again
+	Unsettled bool  // a channel did not deliver all the messages that were due
 	Recovery  int64 // the time from the end of its last fault until then, or until the run stopped waiting, in ns
 }
 
@@ -23,19 +33,23 @@ type EpisodeEnd struct {
 const (
 	episodeMissed      = "its blow had no effect"
 	episodeUnrecovered = "the brokers did not serve again"
+	episodeUnsettled   = "messages were missing"
 )
 
 // Note returns the line of the history.
 func (x EpisodeEnd) Note() Event {
 	e := Event{Ev: Note, What: NoteEpisodeEnded, Ref: x.Number, Size: x.Messages, Defer: x.Recovery}
-	switch {
-	case !x.Struck && !x.Recovered:
-		e.Text = episodeMissed + ", and " + episodeUnrecovered
-	case !x.Struck:
-		e.Text = episodeMissed
-	case !x.Recovered:
-		e.Text = episodeUnrecovered
+	var clauses []string
+	if !x.Struck {
+		clauses = append(clauses, episodeMissed)
 	}
+	if !x.Recovered {
+		clauses = append(clauses, episodeUnrecovered)
+	}
+	if x.Unsettled {
+		clauses = append(clauses, episodeUnsettled)
+	}
+	e.Text = strings.Join(clauses, ", and ")
 	return e
 }
 
@@ -48,5 +62,6 @@ func (e *Event) EpisodeEnd() (EpisodeEnd, bool) {
 		Number: e.Ref, Messages: e.Size, Recovery: e.Defer,
 		Struck:    !strings.Contains(e.Text, episodeMissed),
 		Recovered: !strings.Contains(e.Text, episodeUnrecovered),
+		Unsettled: strings.Contains(e.Text, episodeUnsettled),
 	}, true
 }

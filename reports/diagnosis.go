@@ -86,6 +86,7 @@ type runEvents struct {
 	effective []effectiveFault
 	lives     []history.Event // the notes about the starts and ends of brokers
 	watch     SuspectWatch
+	settles   bool // the run has settled its messages after an episode
 
 	mayMissSyncs bool // see scenarios.Plan.MayMissSyncs
 }
@@ -99,6 +100,7 @@ func (r *runEvents) read(walk func(func(*history.Event) error) error, calls map[
 			begun, r.origin = true, e.T
 		}
 		r.watch.Observe(e)
+		r.settles = r.settles || e.What == history.NoteSettling
 		switch {
 		case e.Ev == history.Fault:
 			edges = append(edges, *e)
@@ -183,6 +185,7 @@ var harms = map[string]string{
 	checker.ConsumerProgress:                                 "does not deliver messages in time",
 	checker.Drain:                                            "does not deliver its backlog",
 	checker.Drain + "/finished-message-kept":                 "keeps finished messages in a work queue",
+	checker.Drain + "/" + checker.CauseMessageStranded: "strands acknowledged messages",
 	checker.AckFinality:                                      "delivers a finished message again",
 	checker.ConfirmedFinish:                                  "delivers a finished message again",
 	checker.Refusals:                                         "refuses or drops clients when it should be available",

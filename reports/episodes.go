@@ -15,13 +15,14 @@ import (
 type Episode struct {
 	Number int `json:"number"` // its position in the plan's episodes, from 1
 	scenarios.Episode
-	Began     int64 `json:"began"`     // when it began, counted from the history's first event; -1 if it never did
-	Ended     int64 `json:"ended"`     // when it ended; -1 if it never did
-	Struck    bool  `json:"struck"`    // whether its blow took effect
-	Impaired  bool  `json:"impaired"`  // whether its impairment took effect
-	Messages  int   `json:"messages"`  // how many messages were then in its state; for an empty queue, how many were left
-	Recovered bool  `json:"recovered"` // whether the brokers served again
-	Recovery  int64 `json:"recovery"`  // the time from the end of its last fault until then, or until the run stopped waiting
+	Began     int64 `json:"began"`               // when it began, counted from the history's first event; -1 if it never did
+	Ended     int64 `json:"ended"`               // when it ended; -1 if it never did
+	Struck    bool  `json:"struck"`              // whether its blow took effect
+	Impaired  bool  `json:"impaired"`            // whether its impairment took effect
+	Messages  int   `json:"messages"`            // how many messages were then in its state; for an empty queue, how many were left
+	Recovered bool  `json:"recovered"`           // whether the brokers served again
+	Unsettled bool  `json:"unsettled,omitempty"` // whether messages were still missing when the run stopped waiting for them
+	Recovery  int64 `json:"recovery"`            // the time from the end of its last fault until then, or until the run stopped waiting
 
 	impairments []int // the numbers of its impairment's faults
 }
@@ -74,6 +75,7 @@ func (t *Tally) observeEpisode(e *history.Event) {
 		x.Impaired = slices.ContainsFunc(x.impairments, t.TookEffect)
 		x.Struck, x.Messages = end.Struck, end.Messages
 		x.Recovered, x.Recovery = end.Recovered, end.Recovery
+		x.Unsettled = end.Unsettled
 	}
 }
 
@@ -92,6 +94,8 @@ func episodeRows(list []Episode) (rows []episodeRow) {
 		}
 		switch {
 		case e.Ended == faults.Never:
+		case e.Unsettled:
+			row.Recover, row.Unrecovered = "messages were missing", true
 		case e.Recovered:
 			row.Recover = format.Span(e.Recovery)
 		default:
@@ -109,7 +113,7 @@ func (e Episode) describeMet() string {
 		return "it did not run"
 	case e.Ended == faults.Never:
 		return "the run ended first"
-	case !e.Struck:
+	case !e.Struck && e.Blow != scenarios.NoBlow:
 		return "its blow had no effect"
 	case e.lacksImpairment():
 		return "its impairment had no effect"
@@ -119,6 +123,8 @@ func (e Episode) describeMet() string {
 		return count + " unfinished"
 	case e.Queue == faults.Publishing:
 		return count + " being published"
+	case e.Queue == faults.Large:
+		return count + " waiting"
 	}
 	return count + " " + string(e.Queue)
 }
@@ -182,6 +188,9 @@ func (e Episode) describeMiss() string {
 		return "met a queue that was not empty"
 	case e.Queue == faults.Publishing:
 		return "met no messages being published"
+	}
+	if e.Queue == faults.Large {
+		return "met no backlog"
 	}
 	return "met no " + string(e.Queue) + " messages"
 }

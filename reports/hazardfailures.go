@@ -6,6 +6,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/scenarios"
 )
 
 // HazardFailures names the hazards under which a broker failed. They are only shown: whether a hazard
@@ -58,10 +59,12 @@ func (f *brokerFailure) failedHazards(applicable []checker.Hazard, others []Susp
 	for i, s := range f.suspects {
 		met[i] = f.hazardsOf(s)
 	}
+	survived := f.survivedBefore(met)
 	for _, h := range applicable {
 		has := func(names []string) bool { return slices.Contains(names, h.Name) }
 		lacks := func(names []string) bool { return !has(names) }
-		isCertain := f.provesFailureOf(h) || has(elsewhere) || len(met) > 0 && !slices.ContainsFunc(met, lacks)
+		isInEverySuspect := len(met) > 0 && !slices.ContainsFunc(met, lacks)
+		isCertain := f.provesFailureOf(h) || has(elsewhere) || isInEverySuspect && lacks(survived)
 		switch {
 		case isCertain && h.Name != checker.HazardDirectoryLoss: // a history cannot tell that from the power loss itself
 			found.Failed = append(found.Failed, h.Name)
@@ -70,6 +73,26 @@ func (f *brokerFailure) failedHazards(applicable []checker.Hazard, others []Susp
 		}
 	}
 	return found
+}
+
+// survivedBefore returns the hazards of the settled episodes before the only suspect, if that has a
+// hazard which they lack. The new hazard is then the likely cause. met has the hazards of each suspect.
+func (f *brokerFailure) survivedBefore(met [][]string) (names []string) {
+	if !f.settles || len(met) != 1 || f.suspects[0].Episode == 0 {
+		return nil
+	}
+	for _, x := range f.faults {
+		isEarlier := func(p faults.Fault) bool {
+			return p.Ref == x.ref && p.Episode != 0 && p.Episode < f.suspects[0].Episode
+		}
+		if x.hitsBroker() && slices.ContainsFunc(f.plan.Faults, isEarlier) {
+			names = append(names, f.hazardsOfFault(&x)...)
+		}
+	}
+	if !slices.ContainsFunc(met[0], func(name string) bool { return !slices.Contains(names, name) }) {
+		return nil
+	}
+	return names
 }
 
 // provesFailureOf reports whether the violation concerns a hazard that needs no fault.
@@ -101,7 +124,10 @@ func (f *brokerFailure) hazardsOf(s Suspect) (names []string) {
 	if episode.Queue == faults.Delayed && (s.Kind == faults.Kill || s.Kind == faults.PowerLoss) {
 		names = append(names, checker.HazardDelayedMessages)
 	}
-	if episode.Victim == faults.Leader {
+	if episode.Queue == faults.Large {
+		names = append(names, checker.HazardLargeBacklog)
+	}
+	if episode.Victim == faults.Leader && episode.Blow != scenarios.NoBlow {
 		names = append(names, checker.HazardLeaderChange)
 	}
 	return names
@@ -126,6 +152,13 @@ func (f *brokerFailure) hazardsOfFault(x *effectiveFault) (names []string) {
 		return []string{checker.HazardWriteError}
 	case faults.FsyncError:
 		return []string{checker.HazardSyncError}
+	case faults.DiskReadError:
+		return []string{checker.HazardReadError}
+	case faults.Reset, faults.HalfOpen, faults.CutConnection, faults.Jam, faults.Refuse:
+		if slices.ContainsFunc(x.processes(), func(name string) bool { return !isBroker(name) }) {
+			return []string{checker.HazardConnectionLoss}
+		}
+		return nil
 	case faults.Partition:
 		return []string{checker.HazardPartition}
 	default:

@@ -13,7 +13,7 @@ import (
 
 // This file takes a run through the episodes of its plan. The plan's clock stops at each step until
 // the step's conditions hold, and after the last one until the brokers serve again. evidence.go has
-// the conditions, and serving.go the wait for the brokers.
+// the conditions, serving.go the wait for the brokers, and settling.go the wait for the messages.
 
 // evidenceEvery is the interval at which an episode looks for the evidence that it waits for.
 const evidenceEvery = 10 * millisecond
@@ -25,6 +25,9 @@ type episodes struct {
 	current  episode          // its number is 0 between episodes
 	wait     wait             // progress through the conditions of the next step
 	leader   string           // as of the latest status poll
+
+	kept     keptBacklog
+	stranded bool // the host has reported the event Stranded
 
 	recovery       recovery
 	recoversSlowly bool // the wait for the brokers has opened a quiet window
@@ -48,13 +51,19 @@ type episode struct {
 	struckAt   int64      // when its first blow took effect, or 0
 	met        int64      // number of messages that were then in its state
 	told       []*process // the clients that have left their usual pace for it
+
+	disturbedAt int64 // when its latest fault on a broker or a link ended, or its latest kill of a consumer took effect
+
+	acksBefore, bytesBefore int64 // the ledger's counts when it began
+	floods                  bool  // the history says that the producers flood the brokers
+	settling                settling
 }
 
 func newEpisodes(plan scenarios.Plan) episodes {
 	if len(plan.Episodes) == 0 {
 		return episodes{}
 	}
-	return episodes{messages: messages.New(channelsOf(plan.Workload))}
+	return episodes{messages: messages.New(channelsOf(plan.Workload), plan.Workload.MsgTimeout), kept: keptBacklog{channel: plan.KeptChannel()}}
 }
 
 // planEpisodes lists the steps of the plan, and returns a wait point for each.
@@ -81,6 +90,7 @@ func (m *Machine) planEpisodes() (points []waitPoint) {
 
 // advanceEpisode passes the wait points of the steps whose conditions hold.
 func (m *Machine) advanceEpisode() {
+	m.endKeeping()
 	for m.standsAtStep() {
 		m.reached(m.now + evidenceEvery)
 		s := m.episodes.steps[0]
@@ -116,11 +126,14 @@ func (m *Machine) mayPass(s episodeStep) bool {
 		return true
 	}
 	if e.current.number == 0 {
-		if !m.awaitService() {
+		if e.kept.isLeaving() || !m.awaitService() {
 			return false
 		}
 		if e.recovery.failed {
 			return m.mayPass(s)
+		}
+		if m.beginKeeping() {
+			return false
 		}
 		m.beginEpisode(s.episode)
 	}
@@ -128,13 +141,26 @@ func (m *Machine) mayPass(s episodeStep) bool {
 		return false
 	}
 	if len(s.faults) > 0 {
-		return m.meetsAll(s.faults[0].Await, &e.wait, nil)
+		return m.mayStart(s)
 	}
-	m.releaseClients()
-	if !m.awaitService() {
+	if !m.closeEpisode() {
 		return false
 	}
 	m.endEpisode()
+	return true
+}
+
+// mayStart reports whether the conditions of a step have held. It drops a restart that is not needed.
+func (m *Machine) mayStart(s episodeStep) bool {
+	if !m.meetsAll(s.faults[0].Await, &m.episodes.wait, nil) {
+		return false
+	}
+	if e := &m.episodes.current; e.Blow == scenarios.NoBlow && e.lastStep == nil { // a link's effect is reported late
+		e.met = m.messagesIn(e.Queue, m.now)
+	}
+	if s.faults[0].IfUnserved && m.serves() {
+		m.scheduler.DropEpisode(s.episode, faults.ReasonNotNeeded)
+	}
 	return true
 }
 
@@ -162,6 +188,8 @@ func (m *Machine) areInForce(list []*action) bool {
 
 func (m *Machine) beginEpisode(number int) {
 	m.episodes.current = episode{Episode: m.plan.Episodes[number-1], number: number, began: m.now}
+	m.episodes.current.acksBefore = m.episodes.messages.Acks()
+	m.episodes.current.bytesBefore = m.episodes.messages.Bytes()
 	m.episodes.messages.ForgetPublishes()
 	m.record(history.Event{Ev: history.Note, What: history.NoteEpisodeBegan, Ref: number})
 }
@@ -173,8 +201,11 @@ func (m *Machine) endEpisode() {
 	}
 	m.record(history.EpisodeEnd{
 		Number: e.current.number, Struck: e.current.struckAt != 0, Messages: int(e.current.met),
-		Recovered: !e.recovery.failed, Recovery: e.recovery.took,
+		Recovered: !e.recovery.failed, Recovery: e.recovery.took, Unsettled: e.current.settling.failed,
 	}.Note())
+	if e.current.settling.failed {
+		m.stopAfterLoss()
+	}
 	m.scheduler.DropEpisode(e.current.number, faults.ReasonTriggerNotReached)
 	e.current = episode{}
 }
@@ -205,10 +236,21 @@ func (m *Machine) episodeFaultTookEffect(a *action, at int64) {
 	if a.on.Role == faults.Broker {
 		e.impairedAt = cmp.Or(e.impairedAt, m.now)
 	}
+	e.disturbedAt = m.now
 	strikesConsumer := e.Victim == scenarios.VictimConsumer && a.on.Role == faults.Consumer
-	if e.struckAt == 0 && (a.isBlow() || strikesConsumer) {
+	switch {
+	case e.Blow == scenarios.NoBlow: // its last fault meets the producers
+		e.struckAt = cmp.Or(at, m.now)
+	case e.struckAt == 0 && (a.isBlow() || strikesConsumer):
 		e.struckAt = cmp.Or(at, m.now)
 		e.met = m.messagesIn(e.Queue, m.now)
+	}
+}
+
+// episodeFaultEnded records the end of a fault that took effect. The return of a consumer disturbs no delivery.
+func (m *Machine) episodeFaultEnded(a *action) {
+	if a.on.Role == faults.Broker || !a.spec.Ends {
+		m.episodes.current.disturbedAt = m.now
 	}
 }
 

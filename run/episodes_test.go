@@ -36,10 +36,10 @@ func episodePlan(steps ...faults.Fault) scenarios.Plan {
 func TestAStepStartsAtItsEvidenceOrItsBound(t *testing.T) {
 	plan := episodePlan(stepOf(1, 1000, faults.Kill, "broker-1", twoOf(faults.Waiting)))
 	play(t, booted(t, plan), []script{
-		{1000, "-", "episode-began"}, {1200, "published m1", ""}, {1300, "published m2", "impose kill"},
+		{1000, "-", "episode-began, rush producer-1"}, {1200, "published m1", ""}, {1300, "published m2", "impose kill"},
 	})
 	play(t, booted(t, plan), []script{
-		{1000, "-", "episode-began"}, {1200, "published m1", ""}, {5999, "-", ""}, {6000, "-", "impose kill"},
+		{1000, "-", "episode-began, rush producer-1"}, {1200, "published m1", ""}, {5999, "-", ""}, {6000, "-", "impose kill"},
 	})
 }
 
@@ -57,7 +57,7 @@ func TestNoEpisodeStartsBeforeTheBrokersServe(t *testing.T) {
 	play(t, struck(t), []script{
 		{30_000, "ready broker-1", "ready broker-1"},
 		{30_500, "published m1", ""},
-		{31_000, "-", "phase quiet"},
+		{31_000, "-", "settling, phase quiet"},
 		{32_000, "delivered m1 consumer-a-1", "episode-ended, phase quiet-end"},
 		{32_010, "-", "episode-began, impose kill"},
 	})
@@ -66,14 +66,14 @@ func TestNoEpisodeStartsBeforeTheBrokersServe(t *testing.T) {
 func TestAQuickRecoveryOpensNoQuietWindow(t *testing.T) {
 	play(t, struck(t), []script{
 		{1300, "ready broker-1", "ready broker-1"}, {1400, "published m1", ""},
-		{1500, "delivered m1 consumer-a-1", "episode-ended"}, {1510, "-", "episode-began, impose kill"},
+		{1500, "delivered m1 consumer-a-1", "settling, episode-ended"}, {1510, "-", "episode-began, impose kill"},
 	})
 }
 
 func TestBrokersThatNeverServeAgainGetNoFurtherEpisode(t *testing.T) {
 	m := struck(t)
 	play(t, m, []script{
-		{1300, "ready broker-1", "ready broker-1"}, {1400, "published m1", ""}, {2300, "-", "phase quiet"},
+		{1300, "ready broker-1", "ready broker-1"}, {1400, "published m1", ""}, {2300, "-", "settling, phase quiet"},
 		{10_000, "-", ""}, {12_000, "-", "episode-ended, phase quiet-end"},
 	})
 	if got := m.Faults()[1].Reason; got != faults.ReasonNotRecovered {
@@ -125,10 +125,10 @@ func TestAKillForGoodHitsTheConsumerThatHoldsMessages(t *testing.T) {
 		{0, "ready broker-1", "ready broker-1"}, {0, "ready broker-2", "ready broker-2"}, {0, "ready broker-3", "ready broker-3, create a"},
 		{0, "created", "start consumer-a-1, start consumer-a-2"}, {0, "began consumer-a-1", ""}, {0, "began consumer-a-2", "start producer-1"},
 		{0, "began producer-1", "phase warm-up"}, {0, "acks 2", "phase chaos"},
-		{1000, "-", "episode-began, hold consumer-a-1, hold consumer-a-2"},
+		{1000, "-", "episode-began, hold consumer-a-1, hold consumer-a-2, rush producer-1"},
 		{1100, "published m1", ""}, {1100, "published m2", ""}, {1100, "delivered m1 consumer-a-2", ""},
 		{1100, "delivered m2 consumer-a-2", "impose kill"}, {1200, "touched 1 consumer-a-2", "kill effective of consumer-a-2"},
-		{1200, "exited consumer-a-2 killed", "release consumer-a-1"},
+		{1200, "exited consumer-a-2 killed", "release consumer-a-1, release producer-1"},
 		{1300, "delivered m1 consumer-a-1", ""}, {1400, "delivered m2 consumer-a-1", "kill ended of consumer-a-2"},
 	})
 	if !m.process("consumer-a-2").retired {

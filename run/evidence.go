@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"pestle/faults"
+	"pestle/history"
 )
 
 // This file decides whether the conditions of an episode's faults hold.
@@ -11,6 +12,10 @@ import (
 const (
 	// rushMessages bounds the extra messages that a producer sends so that a blow meets a publish.
 	rushMessages = 150
+	// longMessages is the number of long messages that a producer sends so that a reset meets one.
+	longMessages = 4
+	// mostFloodBytes bounds a large backlog. It leaves room below 256 MiB for the sends that are under way.
+	mostFloodBytes = 224 << 20
 	// delayLeft is the part of its delay that a message must have left, so that a slow blow still meets it.
 	delayLeft = 2 * second
 	// replacementEvery is the pause between the status polls that look for a new leader.
@@ -32,10 +37,13 @@ func (m *Machine) meetsAll(conditions []faults.Condition, w *wait, ending *actio
 		c := conditions[w.done]
 		if !w.begun {
 			*w = wait{done: w.done, begun: true, since: m.activeTime(), sends: m.episodes.messages.Sends(), acks: m.episodes.messages.Acks()}
-			m.prepare(c.For)
+			m.prepare(c)
 		}
 		if !m.holds(c, w, ending) && !m.timedOut(w.since, c.Within) {
 			return false
+		}
+		if c.For == faults.Large {
+			m.tellForEpisode(m.clients(faults.Producer), Effect{Kind: Flood})
 		}
 		*w = wait{done: w.done + 1}
 	}
@@ -47,18 +55,50 @@ func (m *Machine) endsOnEvidence(a *action) bool {
 	return len(a.fault.Until) > 0 && m.meetsAll(a.fault.Until, &a.until, a)
 }
 
-// prepare makes the clients bring the messages into a state. The other states need a fault, or
-// occur all the time.
-func (m *Machine) prepare(state faults.Evidence) {
-	producers := slices.DeleteFunc(slices.Clone(m.processes), func(p *process) bool { return p.Role != faults.Producer })
-	switch state {
+// prepare makes the clients bring the messages into a state. Extra messages make that independent of the
+// workload's rate.
+func (m *Machine) prepare(c faults.Condition) {
+	e, producers := &m.episodes.current, m.clients(faults.Producer)
+	rush := func(count int64) { m.tellForEpisode(producers, Effect{Kind: Rush, Count: int(count)}) }
+	switch c.For {
 	case faults.Empty:
 		m.tellForEpisode(producers, Effect{Kind: Hold})
 	case faults.Publishing:
-		m.tellForEpisode(producers, Effect{Kind: Rush, Count: rushMessages})
+		rush(rushMessages)
+	case faults.Waiting:
+		rush(2 * c.Count)
 	case faults.Held:
-		m.tellForEpisode(m.consumersOf(m.episodes.current.Channel), Effect{Kind: Hold})
+		holders := m.consumersOf(e.Channel)
+		if e.KeepsConsumers() {
+			holders = m.clients(faults.Consumer)
+		}
+		m.tellForEpisode(holders, Effect{Kind: Hold})
+		rush(2 * c.Count)
+	case faults.Delayed: // a tenth of the messages is delayed
+		if m.messagesIn(c.For, m.now+delayLeft) < c.Count {
+			rush(40 * c.Count)
+		}
+	case faults.Large:
+		m.flood(c.Count)
+	case faults.Long:
+		m.tellForEpisode(producers, Effect{Kind: RushLong, Count: longMessages})
+	case faults.Answered:
+		m.tellForEpisode(m.clients(faults.Consumer), Effect{Kind: Release})
 	}
+}
+
+// flood makes the producers send until the episode has that many acks. Some sends may be refused.
+func (m *Machine) flood(count int64) {
+	if e := &m.episodes.current; !e.floods {
+		e.floods = true
+		m.record(history.Event{Ev: history.Note, What: history.NoteFlood, Ref: e.number})
+	}
+	m.tellForEpisode(m.clients(faults.Producer), Effect{Kind: Flood, Count: int(2 * count)})
+}
+
+// clients returns the processes of a role that the run still starts.
+func (m *Machine) clients(role faults.Role) []*process {
+	return slices.DeleteFunc(slices.Clone(m.processes), func(p *process) bool { return p.Role != role || p.retired })
 }
 
 func (m *Machine) tellForEpisode(clients []*process, e Effect) {
@@ -66,8 +106,14 @@ func (m *Machine) tellForEpisode(clients []*process, e Effect) {
 		if p.ready && !p.asked {
 			e.Process = p.Name
 			m.do(e)
-			m.episodes.current.told = append(m.episodes.current.told, p)
+			m.episodes.current.markTold(p)
 		}
+	}
+}
+
+func (e *episode) markTold(p *process) {
+	if !slices.Contains(e.told, p) {
+		e.told = append(e.told, p)
 	}
 }
 
@@ -93,12 +139,20 @@ func (m *Machine) holds(c faults.Condition, w *wait, ending *action) bool {
 		return ledger.Sends() >= w.sends+c.Count || m.activeTime() > w.since && ledger.Publishing(m.now) >= c.Count
 	case faults.Waiting, faults.Held, faults.Delayed:
 		return m.messagesIn(c.For, m.now+delayLeft) >= c.Count
+	case faults.Large:
+		return ledger.Acks()-e.acksBefore >= c.Count || ledger.Bytes()-e.bytesBefore >= mostFloodBytes
+	case faults.Answered:
+		return m.messagesIn(faults.Held, m.now) == 0
+	case faults.Served:
+		return m.serves()
+	case faults.Elapsed:
+		return false
 	case faults.Sends:
 		if e.impairedAt == 0 {
 			w.sends = ledger.Sends()
 		}
 		return ledger.Sends() >= w.sends+c.Count
-	case faults.Acks:
+	case faults.Acks, faults.Long:
 		return ledger.Acks() >= w.acks+c.Count
 	case faults.Replaced:
 		return ledger.Acks() > w.acks && m.hasHealthyLeader()
@@ -122,7 +176,7 @@ func (m *Machine) messagesIn(state faults.Evidence, dueAfter int64) (n int64) {
 	switch state {
 	case faults.Empty:
 		return ledger.Unfinished()
-	case faults.Waiting:
+	case faults.Waiting, faults.Large:
 		return ledger.Waiting(e.Channel, e.began)
 	case faults.Delayed:
 		return ledger.Delayed(dueAfter)
@@ -152,7 +206,7 @@ func (m *Machine) hasStruck() bool {
 // hasBlowsLeft reports whether a step of the episode in progress has yet to hit a broker.
 func (m *Machine) hasBlowsLeft() bool {
 	for _, s := range m.episodes.steps {
-		if len(s.faults) == 0 {
+		if len(s.faults) == 0 || s.faults[0].IfUnserved {
 			return m.scheduler.Pending(s.at)
 		}
 		if s.faults[0].OnBroker() {

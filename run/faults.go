@@ -225,6 +225,7 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 	}
 	if len(a.affected) > 0 {
 		m.allowForBackoff(a)
+		m.episodeFaultEnded(a)
 		m.recordFault(a, history.EdgeEnded, link{process: a.on.Name}, 0)
 	}
 	if !m.isStep(a) {

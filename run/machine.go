@@ -317,6 +317,8 @@ func (m *Machine) handleEvent(ev *Event) {
 		m.lossSearch.found = ev.Text
 	case Broken:
 		m.broken = true
+	case Stranded:
+		m.episodes.stranded = true
 	case EffectsSettled:
 		m.service.EffectsSettled(ev.Slow)
 	case ReplicasRead:

@@ -101,7 +101,8 @@ const (
 
 	EffectsSettled // the application under test has finished its work; Slow is set if a long lease could still add an effect
 
-	Broken // the run has failed, because a broker did not come back or an administrative call did not succeed
+	Broken   // the run has failed, because a broker did not come back or an administrative call did not succeed
+	Stranded // the run has failed, because a message was not delivered after an episode
 
 	// Calling says that the broker Process is about to make the file operation Text. The host holds
 	// it there until the faults at a file point that this step imposes are in force.
@@ -185,9 +186,11 @@ const (
 	Instruct
 
 	Hold         // make the consumer Process leave its further deliveries unanswered, or the producer start no messages
-	Release      // make the consumer Process finish those deliveries, or the producer return to its usual pace
+	Release      // make the consumer Process answer those deliveries, or the producer return to its usual pace
 	ReadReplicas // read each replica of the workload's topic and its Channels -> ReplicasRead
 	Rush         // make the producer Process send up to Count extra messages, one right after another
+	RushLong     // like Rush, with messages that need many packets
+	Flood        // make the producer Process send up to Count extra messages at full speed, some of them large
 	SeekLoss     // read the workload's topic to its end, without a line in the history -> LossFound, or no response
 )
 

@@ -198,5 +198,5 @@ func words(e *Effect) string {
 	case Grant:
 		return fmt.Sprintf("grant until %d", e.Until/millisecond)
 	}
-	return strings.TrimSpace(map[EffectKind]string{Stop: "stop", Kill: "kill", Drain: "drain", Hold: "hold", Release: "release", Rush: "rush", Look: "look", SeekLoss: "seek loss", Done: "done"}[e.Kind] + " " + e.Process + e.Text)
+	return strings.TrimSpace(map[EffectKind]string{Stop: "stop", Kill: "kill", Drain: "drain", Hold: "hold", Release: "release", Rush: "rush", Flood: "flood", Look: "look", SeekLoss: "seek loss", Done: "done"}[e.Kind] + " " + e.Process + e.Text)
 }

@@ -32,12 +32,12 @@ func (m *Machine) awaitService() (over bool) {
 		r.waiting, e.recoversSlowly = false, false
 		return false
 	}
-	allReady := m.settled(faults.Broker) && m.settled(faults.Consumer) && m.settled(faults.Producer)
+	allReady := m.allAreReady()
 	if !r.waiting || allReady && !r.ready {
 		r.waiting, r.ready, r.since = true, allReady, m.activeTime()
 	}
 	serves := allReady && m.unserved() == ""
-	hopeless := m.abandoned || m.broken || m.timedOut(r.since, m.serviceWithin(allReady))
+	hopeless := m.abandoned || m.broken || e.stranded || m.timedOut(r.since, m.serviceWithin(allReady))
 	if !serves && !hopeless {
 		// A second blow may be about to meet a broker that has just become ready, and would cut the window short.
 		e.recoversSlowly = e.recoversSlowly || allReady && m.timedOut(r.since, faults.Settle)
@@ -48,6 +48,15 @@ func (m *Machine) awaitService() (over bool) {
 	}
 	r.waiting, r.took, e.recoversSlowly = false, m.now-calmSince, false
 	return true
+}
+
+func (m *Machine) allAreReady() bool {
+	return m.settled(faults.Broker) && m.settled(faults.Consumer) && m.settled(faults.Producer)
+}
+
+// serves reports whether no fault is active, and every client has been served since the last one.
+func (m *Machine) serves() bool {
+	return len(m.actions) == 0 && m.quiet.faultFreeSince != never && m.allAreReady() && m.unserved() == ""
 }
 
 // serviceWithin returns how long the run waits for the brokers to serve.
@@ -62,16 +71,22 @@ func (m *Machine) serviceWithin(allReady bool) int64 {
 	return within
 }
 
-// unserved lists the producers without an ack and the channels without a delivery since the last fault ended.
-func (m *Machine) unserved() string {
+// unservedProducers lists the producers without an ack since the last fault ended.
+func (m *Machine) unservedProducers() (list []string) {
 	ledger, since := m.episodes.messages, m.quiet.faultFreeSince
-	var list []string
 	for _, p := range m.plan.Workload.Producers {
 		mayBeIdle := p.Only != nil || p.OnRequest
 		if !ledger.IsServed(p.Name, since) && (!mayBeIdle || ledger.IsSending(p.Name)) {
 			list = append(list, p.Name)
 		}
 	}
+	return list
+}
+
+// unserved names those producers, and the channels without a delivery since then.
+func (m *Machine) unserved() string {
+	ledger, since := m.episodes.messages, m.quiet.faultFreeSince
+	list := m.unservedProducers()
 	for _, channel := range channelsOf(m.plan.Workload) {
 		consumers := m.consumersOf(channel)
 		isRead := m.operator.paused == nil && len(consumers) > 0 && consumers[0].incarnations > 0

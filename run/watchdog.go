@@ -150,6 +150,9 @@ func (m *Machine) awaited() string {
 	if len(list) == 0 && m.episodes.recoversSlowly {
 		return "the brokers to serve " + m.unserved() + " again"
 	}
+	if len(list) == 0 && m.describeSettling() != "" {
+		return m.describeSettling()
+	}
 	if len(list) == 0 {
 		return "the next fault to find its target"
 	}

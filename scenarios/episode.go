@@ -15,10 +15,10 @@ import (
 // the brokers, strikes them, and waits until they serve again. The plan's faults with the episode's
 // number carry that out.
 type Episode struct {
-	Queue      faults.Evidence `json:"queue"`                // The state of the messages: empty, publishing, waiting, held or delayed.
-	Impairment string          `json:"impairment,omitempty"` // failing-writes, failing-syncs, slow-disk, partition or lagging-replica; omitted for none.
-	Blow       faults.Kind     `json:"blow"`                 // kill, stop, power-loss or pause.
-	Moment     string          `json:"moment,omitempty"`     // during, restart-inside, after or in-recovery; omitted for one blow without an impairment.
+	Queue      faults.Evidence `json:"queue"`                // The state of the messages: empty, publishing, waiting, held, delayed or large.
+	Impairment string          `json:"impairment,omitempty"` // failing-writes, failing-syncs, failing-reads, slow-disk, partition, lagging-replica, reset-connections, half-open-connections, stalled-connections or cut-frames; omitted for none.
+	Blow       faults.Kind     `json:"blow"`                 // kill, stop, power-loss, pause or none.
+	Moment     string          `json:"moment,omitempty"`     // during, restart-inside, after or in-recovery; omitted for one blow without an impairment, and without a blow.
 	Victim     string          `json:"victim,omitempty"`     // leader, follower, one, majority, all or consumer; omitted for a single broker.
 	Channel    string          `json:"channel,omitempty"`    // The channel whose messages wait or are held.
 
@@ -29,15 +29,20 @@ type Episode struct {
 // has keys of the same names.
 type EpisodeDetails struct {
 	Broker   int    `json:"broker,omitempty"`    // The number of the victim "one".
-	Long     bool   `json:"long,omitempty"`      // Whether the partition, or else the outage, lasts beyond the recovery bound.
-	Error    string `json:"error,omitempty"`     // How writes fail: short-writes, one-short-write or full-disk.
+	Long     bool   `json:"long,omitempty"`      // Whether the partition, or else the outage, lasts beyond the recovery bound; for a stall, beyond the lease.
+	Error    string `json:"error,omitempty"`     // How writes or reads fail: short-writes, one-short-write, full-disk, all-reads or some-reads.
 	AllFiles bool   `json:"all_files,omitempty"` // Whether writes or syncs fail in every file, and not only in those that hold messages.
 	Model    string `json:"model,omitempty"`     // The model of the first power loss.
 	Again    string `json:"again,omitempty"`     // When the second blow comes: when-ready, at-start, at-write, at-sync, at-read or reboot.
+	Messages int    `json:"messages,omitempty"`  // The size of a large backlog, if the brokers take that many in time.
+	Chained  bool   `json:"chained,omitempty"`   // Whether the next episode begins before the messages are settled.
 }
 
 // The values of EpisodeDetails.Error.
 const shortWrites, oneShortWrite, fullDisk = "short-writes", "one-short-write", "full-disk"
+const allReads, someReads = "all-reads", "some-reads"
+
+func readErrors() []string { return []string{allReads, someReads} }
 
 func writeErrors() []string { return []string{shortWrites, oneShortWrite, fullDisk} }
 
@@ -70,10 +75,19 @@ func (e Episode) hasChannel() bool { return e.Queue != faults.Empty && e.Queue !
 const (
 	failingWrites  = "failing-writes"
 	failingSyncs   = "failing-syncs"
+	failingReads   = "failing-reads"
 	slowDisk       = "slow-disk"
 	partitioned    = "partition"
 	laggingReplica = "lagging-replica"
+
+	resetConnections    = "reset-connections"
+	halfOpenConnections = "half-open-connections"
+	stalledConnections  = "stalled-connections"
+	cutFrames           = "cut-frames"
 )
+
+// NoBlow is the Episode.Blow of an episode whose brokers keep running.
+const NoBlow faults.Kind = "none"
 
 // The values of Episode.Moment.
 const (
@@ -96,15 +110,19 @@ const (
 )
 
 func queueStates() []faults.Evidence {
-	return []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed}
+	return []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed, faults.Large}
 }
 
 func impairments() []string {
-	return []string{"", failingWrites, failingSyncs, slowDisk, partitioned, laggingReplica}
+	return append([]string{"", failingWrites, failingSyncs, failingReads, slowDisk, partitioned, laggingReplica}, connectionBreaks()...)
+}
+
+func connectionBreaks() []string {
+	return []string{resetConnections, halfOpenConnections, stalledConnections, cutFrames}
 }
 
 func blows() []faults.Kind {
-	return []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss, faults.Pause}
+	return []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss, faults.Pause, NoBlow}
 }
 
 func moments() []string { return []string{"", during, restartInside, justAfter, inRecovery} }
@@ -138,10 +156,16 @@ func (e Episode) Describe() string {
 	}[e.Victim]
 	impairment := map[string]string{
 		failingWrites: "failing writes", failingSyncs: "failing syncs", slowDisk: "slow disk operations",
-		partitioned: "a partition", laggingReplica: "a replica's lag",
+		partitioned: "a partition", laggingReplica: "a replica's lag", failingReads: "failing reads",
+		resetConnections: "connection resets", halfOpenConnections: "half-open connections",
+		stalledConnections: "stalled connections", cutFrames: "resets inside a message",
 	}[e.Impairment]
 	phrase := blow + victim
 	switch {
+	case e.HasOnlyDiskErrors():
+		phrase = impairment + victim + " without a restart"
+	case e.Blow == NoBlow:
+		phrase = impairment
 	case e.Moment == justAfter:
 		phrase += " just after " + impairment
 	case e.Moment == restartInside:
@@ -157,6 +181,8 @@ func (e Episode) Describe() string {
 		return phrase + ", with an empty queue"
 	case faults.Publishing:
 		return phrase + ", with messages being published"
+	case faults.Large:
+		return phrase + ", with a large backlog"
 	}
 	return phrase + ", with " + string(e.Queue) + " messages"
 }
@@ -206,10 +232,15 @@ func describeConditions(list []faults.Condition) string {
 // ExpectedChaos returns about how long the chaos phase lasts, in ns. The plan's clock stops during episodes.
 func (p Plan) ExpectedChaos() int64 {
 	length := p.Phases.Chaos
+	for _, e := range p.Episodes {
+		if e.Queue == faults.Large {
+			length += floodWithin
+		}
+	}
 	for i, f := range p.Faults {
 		isFirstOfStep := f.IsStep() && (i == 0 || p.Faults[i-1].Anchor.At != f.Anchor.At)
 		spec, _ := faults.Find(f.Kind)
-		if !isFirstOfStep || !f.OnBroker() {
+		if !isFirstOfStep || f.IfUnserved || !f.OnBroker() && spec.Class != faults.OfNetwork {
 			continue
 		}
 		if len(f.Until) == 0 {

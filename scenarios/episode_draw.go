@@ -3,6 +3,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"math/bits"
 	"slices"
 
@@ -32,6 +33,7 @@ type recipe struct {
 	outlasts  bool        // The partition, or else the outage, lasts beyond the recovery bound.
 	broker    int         // The number of the victim "one", or 0 for any.
 	failure   faults.Kind // The fault that fails writes.
+	someReads bool        // Only some reads fail, so that a recovery gets further.
 	once      bool        // Only one write fails.
 	model     string      // The model of a power loss.
 	reboots   bool        // The second blow is a power loss, as soon as the brokers are started.
@@ -63,11 +65,9 @@ func (x episodeSpace) needs() []need {
 	backlog := []faults.Evidence{faults.Waiting, faults.Held}
 	held, waiting := []faults.Evidence{faults.Held}, []faults.Evidence{faults.Waiting}
 	kill, stop, powerLoss := []faults.Kind{faults.Kill}, []faults.Kind{faults.Stop}, []faults.Kind{faults.PowerLoss}
+	publishing, noBlow := []faults.Evidence{faults.Publishing}, []faults.Kind{NoBlow}
 	all, one := []string{victimAll, ""}, []string{victimLeader, victimOne}
-	crash, blackout := kill, all
-	if !x.allowsBlow(faults.Kill) {
-		crash = stop
-	}
+	crash, blackout := []faults.Kind{x.restart()}, all
 	if x.reliesOnReplicas() {
 		blackout = one
 	}
@@ -78,6 +78,9 @@ func (x episodeSpace) needs() []need {
 		need{queues: []faults.Evidence{faults.Delayed}, blows: kill, victims: all},
 		need{queues: backlog, blows: powerLoss, victims: blackout, recipe: recipe{model: faults.ModelTotal}},
 		need{queues: backlog, impairment: failingWrites, blows: kill, moment: during, victims: all, recipe: recipe{failure: faults.DiskWriteShort}},
+		need{queues: publishing, impairment: resetConnections, blows: noBlow},
+		need{queues: []faults.Evidence{faults.Large}, blows: []faults.Kind{faults.Kill, faults.Stop}, victims: all},
+		need{queues: waiting, impairment: failingReads, blows: crash, moment: restartInside, victims: all},
 		// While no sync succeeds, whatever is acknowledged before its sync is certain to be lost.
 		need{queues: backlog, impairment: failingSyncs, blows: powerLoss, moment: during, victims: all, recipe: recipe{model: faults.ModelTotal}},
 	)
@@ -85,6 +88,11 @@ func (x episodeSpace) needs() []need {
 		return list
 	}
 	list = append(list,
+		need{queues: held, impairment: halfOpenConnections, blows: noBlow},
+		need{impairment: stalledConnections, blows: noBlow},
+		need{queues: publishing, impairment: cutFrames, blows: noBlow},
+		need{queues: held, impairment: failingWrites, blows: noBlow, victims: all, recipe: recipe{failure: faults.DiskWriteShort}},
+		need{queues: backlog, impairment: failingReads, blows: crash, moment: restartInside, victims: all, recipe: recipe{someReads: true}},
 		need{queues: waiting, blows: kill, moment: inRecovery, victims: all, recipe: recipe{atWriting: true}},
 		// A broker may go on after a torn record, or trust a later sync.
 		need{queues: waiting, impairment: failingWrites, blows: kill, moment: justAfter, victims: all, recipe: recipe{failure: faults.DiskWriteShort, once: true}},
@@ -98,7 +106,7 @@ func (x episodeSpace) needs() []need {
 		list = append(list, need{queues: []faults.Evidence{faults.Delayed}, blows: kill, recipe: recipe{outlasts: true}})
 	}
 	if slices.Contains(x.powerLossModels(), faults.ModelPOSIX) {
-		list = append(list, need{queues: []faults.Evidence{faults.Publishing}, blows: powerLoss, victims: all, recipe: recipe{model: faults.ModelPOSIX}})
+		list = append(list, need{queues: publishing, blows: powerLoss, victims: all, recipe: recipe{model: faults.ModelPOSIX}})
 	}
 	if x.growsFiles() {
 		list = append(list, need{queues: backlog, impairment: failingWrites, blows: kill, moment: justAfter, victims: all, recipe: recipe{failure: faults.DiskFull}})
@@ -161,7 +169,30 @@ func (x episodeSpace) draw(seed uint64, further int) (drawn []drawnEpisode) {
 		j := order.Below(int64(i) + 1)
 		rest[i], rest[j] = rest[j], rest[i]
 	}
+	slices.SortStableFunc(rest, func(a, b drawnEpisode) int { return cmp.Compare(a.stage(), b.stage()) })
+	drawChains(rest, stream(seed, []string{"episodes"}, "chains"))
 	return drawn
+}
+
+// stage gives the order of a seed's episodes. The run ends at the first loss, so the episodes with one
+// cause come first, and get the blame for a defect that needs no more. The kept channel keeps its
+// backlog in the fourth stage. A large backlog would slow every later restart down, so only one follows it,
+// which meets the files that are left.
+func (e drawnEpisode) stage() int {
+	isPlain := e.Impairment == "" && e.Moment == "" && (e.Queue == faults.Waiting || e.Queue == faults.Held)
+	switch {
+	case e.Blow == NoBlow:
+		return 1
+	case e.needed && isPlain && !e.outlasts:
+		return 2
+	case e.Queue == faults.Empty:
+		return 3
+	case e.Queue == faults.Large:
+		return 5
+	case e.atWriting:
+		return 6
+	}
+	return 4
 }
 
 // dealer hands out episodes, so that each has the combinations of parts that have not occurred for the
@@ -235,7 +266,7 @@ func (d *dealer) deal(needs []need, further int) (drawn []drawnEpisode) {
 		mayRepeatUpTo = 0
 	}
 	for range further {
-		if e, found := d.best(func(c *candidate) bool { return d.lastDealt[c.whole()] <= mayRepeatUpTo }); found {
+		if e, found := d.best(func(c *candidate) bool { return c.Queue != faults.Large && d.lastDealt[c.whole()] <= mayRepeatUpTo }); found {
 			drawn = append(drawn, drawnEpisode{Episode: e})
 		}
 	}

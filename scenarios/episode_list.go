@@ -21,29 +21,33 @@ func listedEpisodeKeys() []form.Key {
 	choice := func(name string, choices []string, about string) form.Key {
 		return form.Key{Path: episodesKey + "[]." + name, Shape: form.Choice, Choices: without(choices, ""), About: about}
 	}
-	blow := choice("blow", asWords(blows()), "The fault that strikes the victim.")
+	blow := choice("blow", asWords(blows()), "The fault that strikes the victim. With none, a disk error heals or connections break, and the brokers keep running.")
 	blow.Required = true
-	queue := choice("queue", asWords(queueStates()), "The state of the messages at the blow.")
-	queue.Default = string(faults.Waiting)
+	queue := choice("queue", asWords(queueStates()), "The state of the messages at the blow. The default is waiting, or held if connections break or there is no blow.")
 	onOrOff := []string{"off", "on"}
 	return []form.Key{
 		queue,
-		choice("impairment", impairments(), "What hinders the brokers before the blow. The default is nothing."),
+		{Path: episodesKey + "[].messages", Shape: form.Number, Lo: 1, Hi: maxLargeBacklog, About: "The size of a large backlog. A slow broker gets fewer. By default the seed draws it."},
+		choice("impairment", impairments(), "What hinders the brokers or breaks their clients' connections before the blow. The default is nothing."),
 		blow,
-		choice("moment", moments(), "When the blow comes. With an impairment, the default is during. Without one, only in-recovery is allowed, which adds a second blow."),
+		choice("moment", moments(), "When the blow comes. With an impairment, the default is during, or restart-inside for failing-reads. Without one, only in-recovery is allowed, which adds a second blow."),
 		choice("victim", victims(), "Who gets the blow. In a cluster, the default is all. With consumer, the last episode kills a consumer that holds messages."),
 		{Path: episodesKey + "[].channel", Shape: form.Name, About: "The channel whose messages wait or are held. The default is the channel with the fewest consumers, or with the most if the victim is consumer."},
 		{Path: episodesKey + "[].broker", Shape: form.Number, Lo: 1, Hi: maxListedBroker, About: "The number of the victim one. By default the seed draws it."},
-		choice("long", onOrOff, "Whether the partition, or else the outage, lasts beyond phases.recovery."),
-		choice("error", writeErrors(), "How the writes of failing-writes fail. The default is short-writes."),
+		choice("long", onOrOff, "Whether the partition, or else the outage, lasts beyond phases.recovery. A stall of the connections lasts beyond the lease."),
+		choice("error", append(writeErrors(), readErrors()...), "How failing-writes or failing-reads fail. The defaults are short-writes and all-reads."),
 		choice("all_files", onOrOff, "Whether failing writes or syncs hit every file, and not only those that hold messages."),
 		choice("model", []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal}, "The model of the episode's power losses. By default they have none."),
 		choice("again", secondBlows(), "When the second blow of in-recovery comes: at a file operation on messages, just after the start, or once the victim is ready, which is the default. With reboot, it is a power loss at the start."),
+		choice("chained", onOrOff, "Whether the next episode begins before this one's messages are settled."),
 	}
 }
 
 // maxListedBroker bounds the key broker. The size of the cluster bounds it further.
 const maxListedBroker = 99
+
+// maxLargeBacklog bounds the key messages.
+const maxLargeBacklog = 100_000
 
 func asWords[T ~string](list []T) (words []string) {
 	for _, item := range list {
@@ -63,15 +67,25 @@ func (s Scenario) listedEpisode(i int, load Workload) Episode {
 	e := Episode{
 		Queue: faults.Evidence(text("queue")), Impairment: text("impairment"), Blow: faults.Kind(text("blow")),
 		Moment: text("moment"), Victim: text("victim"), Channel: text("channel"),
-		Details: EpisodeDetails{Long: text("long") == "on", Error: text("error"), AllFiles: text("all_files") == "on", Model: text("model"), Again: text("again")},
+		Details: EpisodeDetails{Long: text("long") == "on", Error: text("error"), AllFiles: text("all_files") == "on", Model: text("model"), Again: text("again"), Chained: text("chained") == "on"},
 	}
 	if s.hasKey(at + "broker") {
 		e.Details.Broker = int(s.file.Number(at + "broker"))
 	}
-	if e.Impairment != "" {
+	if s.hasKey(at + "messages") {
+		e.Details.Messages = int(s.file.Number(at + "messages"))
+	}
+	if e.KeepsConsumers() {
+		e.Queue = cmp.Or(e.Queue, faults.Held)
+	}
+	e.Queue = cmp.Or(e.Queue, faults.Waiting)
+	switch {
+	case e.Impairment == failingReads:
+		e.Moment = cmp.Or(e.Moment, restartInside)
+	case e.Impairment != "" && e.Blow != NoBlow:
 		e.Moment = cmp.Or(e.Moment, during)
 	}
-	if clustered(s.Target) {
+	if clustered(s.Target) && !e.onlyBreaksConnections() {
 		e.Victim = cmp.Or(e.Victim, victimAll)
 	}
 	switch {
@@ -136,9 +150,20 @@ func (s Scenario) whyNotListed(e Episode, isLast bool) (key, why string) {
 	if clustered(s.Target) {
 		allowed = append(allowed, victimOne, victimMajority)
 	}
+	if e.onlyBreaksConnections() {
+		allowed = []string{""}
+	}
 	handover := Episode{Queue: faults.Held, Blow: faults.Kill, Victim: VictimConsumer, Channel: e.Channel}
 	channels := s.most.durableChannels()
 	switch {
+	case e.onlyBreaksConnections() && e.Victim != "":
+		return "victim", "is " + e.Victim + ", but the episode has no blow; remove it"
+	case e.Blow == NoBlow && !e.makesSense():
+		return "blow", "is none, which needs the queue publishing or held, no moment, and failing writes, failing syncs or an impairment of the connections"
+	case e.breaksConnections() && !e.makesSense():
+		return "impairment", "is " + e.Impairment + ", which needs the queue publishing or held, the moment during, and another blow than a pause"
+	case e.Impairment == failingReads && !e.makesSense():
+		return "impairment", "is " + e.Impairment + ", which needs messages, the moment restart-inside, and another blow than a pause"
 	case !clustered(s.Target) && !slices.Contains(allowed, e.Victim):
 		return "victim", "is " + e.Victim + ", but the target has one broker; remove it"
 	case !slices.Contains(allowed, e.Victim):
@@ -174,10 +199,14 @@ func (e Episode) misplacedDetail(brokers int) (key, why string) {
 		return "broker", "applies only to victim: one"
 	case d.Broker > brokers:
 		return "broker", "is " + strconv.Itoa(d.Broker) + ", but the cluster has " + counted(int64(brokers), "broker")
-	case d.Long && e.Impairment != "" && e.Impairment != partitioned:
-		return "long", "applies only to a partition, or to an episode without an impairment"
-	case d.Error != "" && e.Impairment != failingWrites:
+	case d.Long && e.Impairment != "" && e.Impairment != partitioned && e.Impairment != stalledConnections:
+		return "long", "applies only to a partition, to stalled connections, or to an episode without an impairment"
+	case slices.Contains(writeErrors(), d.Error) && e.Impairment != failingWrites:
 		return "error", "applies only to impairment: " + failingWrites
+	case slices.Contains(readErrors(), d.Error) && e.Impairment != failingReads:
+		return "error", "applies only to impairment: " + failingReads
+	case d.Messages != 0 && e.Queue != faults.Large:
+		return "messages", "applies only to queue: " + string(faults.Large)
 	case d.AllFiles && !e.hasDiskErrors():
 		return "all_files", "applies only to " + failingWrites + " and " + failingSyncs
 	case d.Model != "" && !cutsPower:

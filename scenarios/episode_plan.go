@@ -22,14 +22,14 @@ const (
 
 	// furtherEpisodesFor is about the time that "faults: hazards" spends on the recoveries from the
 	// episodes that no hazard needs.
-	furtherEpisodesFor = 40 * second
-	fewestFurther      = 4
+	furtherEpisodesFor = 16 * second
+	fewestFurther      = 2
 )
 
 func episodeKeys() []form.Key {
 	count := form.Key{
 		Path: episodesKey, Shape: form.Number, OrList: true, Lo: 0, Hi: maxEpisodes,
-		About: "The number of episodes that a seed draws in addition to those that test the hazards. With faults: hazards, the default is 20, or fewer for a system that restarts slowly. A scenario that lists its faults has episodes only with this key. They then run before its groups, and leave out what the seed's settings are documented not to survive. In place of the number, a list gives exactly the episodes to run, and the scenario then has only the faults that it lists.",
+		About: "The number of episodes that a seed draws in addition to those that test the hazards. With faults: hazards, the default is 8, or fewer for a system that restarts slowly. A scenario that lists its faults has episodes only with this key. They then run before its groups, and leave out what the seed's settings are documented not to survive. In place of the number, a list gives exactly the episodes to run, and the scenario then has only the faults that it lists.",
 	}
 	return append([]form.Key{count}, listedEpisodeKeys()...)
 }
@@ -195,7 +195,7 @@ func (w Workload) channelFor(name string, choose func([]string, func(a, b string
 // delayMessages makes a workload of "faults: hazards" defer some messages and requeue some with a delay,
 // as far as the system and its client can. The drain must have time for that.
 func (s Scenario) delayMessages(p *Plan) {
-	const sharePermille, shortest, longest = 100, 2 * second, 5 * second
+	const sharePermille, shortest, longest = 100, 3 * second, 4 * second
 	// Only a system file says what a client program can do.
 	mayLackDelays := s.most.Client == target.ByCommand && s.Target.Description == nil
 	losesDelayed := s.Target.WhyFragile(target.FragileKill) != "" || s.Target.WhyFragile(target.FragileDelay) != ""

@@ -14,14 +14,17 @@ import (
 // cannot inject, what the system does not promise to survive, and what the scenario omits.
 
 // The fault groups of "faults: hazards".
-const failoverGroup, crashGroup, diskGroup = "failover", "crash", "disk"
+const failoverGroup, crashGroup, diskGroup, connectionsGroup, volumeGroup = "failover", "crash", "disk", "connections", "volume"
 
-func episodeGroups() []string { return []string{failoverGroup, crashGroup, diskGroup} }
+func episodeGroups() []string {
+	return []string{failoverGroup, crashGroup, diskGroup, connectionsGroup, volumeGroup}
+}
 
 // episodeSpace holds what decides whether a plan can have an episode.
 type episodeSpace struct {
 	target   Target
 	injects  []faults.Kind // The kinds of fault that can hit the brokers.
+	breaks   []faults.Kind // The kinds of fault that can hit the connections of the clients.
 	delays   bool          // The workload delays messages.
 	leftOut  []string      // The parts that the scenario omits or avoids.
 	groups   []string      // The groups of episodes that the seed runs.
@@ -34,9 +37,19 @@ type episodeSpace struct {
 func (s Scenario) episodeSpace(w Workload, groups []string) episodeSpace {
 	x := episodeSpace{target: s.Target, leftOut: s.omittedParts, groups: groups, thorough: s.hasHazardFaults() || s.listsEpisodes()}
 	x.delays = w.delaysMessages() && !x.isFragile(target.FragileDelay)
-	kinds := append(blows(), faults.DiskWriteShort, faults.DiskFull, faults.FsyncError, faults.DiskSlow, faults.Partition)
+	kinds := append(without(blows(), NoBlow), faults.DiskWriteShort, faults.DiskFull, faults.FsyncError, faults.DiskReadError, faults.DiskSlow, faults.Partition)
 	x.injects = slices.DeleteFunc(kinds, func(kind faults.Kind) bool { return !s.canHitBrokers(kind) })
+	kinds = []faults.Kind{faults.Reset, faults.HalfOpen, faults.CutConnection, faults.Jam, faults.Clog}
+	x.breaks = slices.DeleteFunc(kinds, func(kind faults.Kind) bool { return !s.canHitConnections(kind) })
 	return x
+}
+
+// canHitConnections reports whether a kind of fault can hit the connections of the clients in the
+// selected world. The proxy of an existing cluster needs no root.
+func (s Scenario) canHitConnections(kind faults.Kind) bool {
+	world := s.selectedWorld()
+	lacksRoot := s.lacksRootIn(world) && !s.Target.Existing()
+	return !lacksRoot && faultRunsIn(world, s.Target, kind) == nil
 }
 
 // canHitBrokers reports whether a kind of fault can hit every broker in the selected world.
@@ -67,6 +80,13 @@ func (x episodeSpace) list() (all []Episode) {
 	impairing := slices.DeleteFunc(impairments(), func(impairment string) bool { return !x.allowsImpairment(impairment) })
 	striking := slices.DeleteFunc(blows(), func(blow faults.Kind) bool { return !x.allowsBlow(blow) })
 	struck, reliesOnReplicas := x.victims(), x.reliesOnReplicas()
+	for _, impairment := range impairing {
+		for _, queue := range queueStates() {
+			if e := (Episode{Queue: queue, Impairment: impairment, Blow: NoBlow}); e.breaksConnections() && clustered(x.target) {
+				all = append(all, e) // it has no victim, even in a cluster
+			}
+		}
+	}
 	for _, queue := range queueStates() {
 		for _, impairment := range impairing {
 			for _, blow := range striking {
@@ -81,7 +101,8 @@ func (x episodeSpace) list() (all []Episode) {
 	return slices.DeleteFunc(all, func(e Episode) bool {
 		overtaxesReplicas := reliesOnReplicas && e.Blow == faults.PowerLoss && !e.sparesOtherReplicas()
 		lacksDelays := e.Queue == faults.Delayed && !x.delays
-		return !e.makesSense() || overtaxesReplicas || lacksDelays || !x.selects(e)
+		isCostly := e.Queue == faults.Large && (e.Impairment != "" || e.Moment != "" || x.target.Existing())
+		return !e.makesSense() || overtaxesReplicas || lacksDelays || isCostly || !x.selects(e)
 	})
 }
 
@@ -107,7 +128,15 @@ func (x episodeSpace) allowsBlow(blow faults.Kind) bool {
 	case blow == faults.Stop && x.isFragile(target.FragileStop):
 		return false
 	}
-	return slices.Contains(x.injects, blow)
+	return blow == NoBlow || slices.Contains(x.injects, blow)
+}
+
+// restart returns the fault that restarts a broker. One that loses messages in any kill is stopped instead.
+func (x episodeSpace) restart() faults.Kind {
+	if x.allowsBlow(faults.Kill) {
+		return faults.Kill
+	}
+	return faults.Stop
 }
 
 func (x episodeSpace) allowsImpairment(impairment string) bool {
@@ -121,6 +150,10 @@ func (x episodeSpace) allowsImpairment(impairment string) bool {
 	case failingSyncs:
 		promisesSyncs := x.allowsBlow(faults.PowerLoss) && !x.reliesOnReplicas() && !x.isFragile(target.FragileSync)
 		return promisesSyncs && slices.Contains(x.injects, faults.FsyncError)
+	case failingReads:
+		return slices.Contains(x.injects, faults.DiskReadError)
+	case resetConnections, halfOpenConnections, stalledConnections, cutFrames:
+		return len(without(x.faultsOfBreak(impairment), x.breaks...)) == 0
 	case slowDisk:
 		return slices.Contains(x.injects, faults.DiskSlow)
 	case partitioned:
@@ -141,7 +174,8 @@ func (x episodeSpace) usableGroups() []string {
 
 // needsRoot reports whether the process world can test a hazard of the space only as root.
 func (x episodeSpace) needsRoot() bool {
-	return x.allowsBlow(faults.PowerLoss) || x.allowsImpairment(failingWrites) || x.allowsImpairment(partitioned)
+	return x.allowsBlow(faults.PowerLoss) || x.allowsImpairment(failingWrites) || x.allowsImpairment(partitioned) ||
+		x.allowsImpairment(resetConnections) && !x.target.Existing()
 }
 
 // selects reports whether the scenario's keys leave an episode in.
@@ -155,7 +189,16 @@ func (x episodeSpace) selects(e Episode) bool {
 func (e Episode) makesSense() bool {
 	needsImpairment := e.Moment == during || e.Moment == restartInside || e.Moment == justAfter
 	needsRestart := e.Moment == restartInside || e.Moment == inRecovery || e.hasDiskErrors()
+	isUnderWay := e.Queue == faults.Publishing || e.Queue == faults.Held
 	switch {
+	case e.Blow == NoBlow && e.breaksConnections():
+		return isUnderWay && e.Moment == "" && e.Victim == ""
+	case e.Blow == NoBlow:
+		return isUnderWay && e.Moment == "" && e.hasDiskErrors()
+	case e.breaksConnections():
+		return isUnderWay && e.Moment == during && e.Blow != faults.Pause
+	case e.Impairment == failingReads:
+		return e.Moment == restartInside && e.Blow != faults.Pause && e.Queue != faults.Empty
 	case e.Impairment == "" && needsImpairment, e.Impairment != "" && e.Moment == "":
 		return false
 	case e.Blow == faults.Pause && (needsRestart || e.Queue == faults.Empty):
@@ -169,6 +212,10 @@ func (e Episode) makesSense() bool {
 func (e Episode) hasDiskErrors() bool {
 	return e.Impairment == failingWrites || e.Impairment == failingSyncs
 }
+
+func (e Episode) breaksConnections() bool { return slices.Contains(connectionBreaks(), e.Impairment) }
+
+func (e Episode) onlyBreaksConnections() bool { return e.Blow == NoBlow && e.breaksConnections() }
 
 func (e Episode) cutsLinks() bool {
 	return e.Impairment == partitioned || e.Impairment == laggingReplica
@@ -184,8 +231,12 @@ func (e Episode) sparesOtherReplicas() bool { return e.hitsOneOfSeveral() && !e.
 // group returns the fault group of "faults: hazards" that an episode belongs to.
 func (e Episode) group() string {
 	switch {
-	case e.Blow == faults.PowerLoss || e.Impairment != "" && !e.cutsLinks():
+	case e.Blow == faults.PowerLoss || e.Impairment != "" && !e.cutsLinks() && !e.breaksConnections():
 		return diskGroup
+	case e.breaksConnections():
+		return connectionsGroup
+	case e.Queue == faults.Large:
+		return volumeGroup
 	case e.cutsLinks() || e.hitsOneOfSeveral():
 		return failoverGroup
 	}
@@ -203,9 +254,16 @@ func (w Workload) durableChannels() []string {
 	return slices.DeleteFunc(w.channels(), func(channel string) bool { return strings.HasSuffix(channel, Ephemeral) })
 }
 
-func (w Workload) consumersOf(channel string) (names []string) {
+func (w Workload) producerNames() (names []string) {
+	for _, p := range w.Producers {
+		names = append(names, p.Name)
+	}
+	return names
+}
+
+func (w Workload) consumersOf(channels ...string) (names []string) {
 	for _, c := range w.Consumers {
-		if c.Channel == channel {
+		if slices.Contains(channels, c.Channel) {
 			names = append(names, c.Name)
 		}
 	}

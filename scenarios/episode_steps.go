@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"slices"
 
+	"pestle/checker"
 	"pestle/faults"
 	"pestle/history/random"
 	"pestle/systems/target"
@@ -21,6 +22,11 @@ const (
 	enoughMessages = 4
 	// briefWithin bounds a wait for sends that a broker may refuse or leave unanswered.
 	briefWithin = 1500 * millisecond
+	// heldToAnswer is the number of held messages of which some are nearly always requeued. It also uses up
+	// the credit of the usual consumers, whose connections are then idle.
+	heldToAnswer = 60
+	// floodWithin bounds the time for a large backlog, once it is large enough to count.
+	floodWithin = 10 * second
 	// stepWithin bounds a wait for Pestle's own steps, which are slow only on a busy machine.
 	stepWithin = 2 * 60 * second
 
@@ -80,7 +86,22 @@ func (w *stepWriter) write(e drawnEpisode, r *random.Stream) {
 	w.begin(e, r)
 	victims := w.drawVictims()
 	w.prepareQueue()
-	w.impair(victims)
+	switch {
+	case w.breaksConnections():
+		w.breakConnections()
+	case w.Impairment != "":
+		w.impair(victims)
+	}
+	if w.Blow != NoBlow {
+		w.writeBlows(victims)
+	}
+	if w.HasOnlyDiskErrors() || w.Impairment == failingReads {
+		w.restartIfUnserved(victims)
+	}
+	w.plan.Episodes[len(w.plan.Episodes)-1].Details = w.Details
+}
+
+func (w *stepWriter) writeBlows(victims []string) {
 	switch w.Queue { // these states do not last
 	case faults.Publishing:
 		w.await(when(faults.Publishing, 2, briefWithin))
@@ -88,7 +109,7 @@ func (w *stepWriter) write(e drawnEpisode, r *random.Stream) {
 		w.await(when(faults.Delayed, 1, briefWithin))
 	}
 	w.strike(victims)
-	if w.Queue == faults.Held && w.Blow != faults.Pause { // the consumers must never finish what they hold
+	if w.Queue == faults.Held && w.Blow != faults.Pause && !w.KeepsConsumers() { // the consumers must never finish what they hold
 		w.removeConsumers()
 	}
 	switch {
@@ -98,7 +119,16 @@ func (w *stepWriter) write(e drawnEpisode, r *random.Stream) {
 		w.await(when(faults.Healed, 0, stepWithin), when(faults.Acks, enoughMessages, briefWithin))
 		w.add(faults.Fault{Kind: faults.Kill, For: w.downtime(), Maybe: true}, victims...)
 	}
-	w.plan.Episodes[len(w.plan.Episodes)-1].Details = w.Details
+}
+
+// restartIfUnserved gives the victims the recovery bound to get over a disk error, and restarts them only
+// if they do not serve by then. The answers of the consumers meet the error too.
+func (w *stepWriter) restartIfUnserved(victims []string) {
+	if w.KeepsConsumers() && w.Queue == faults.Held {
+		w.await(when(faults.Answered, 0, briefWithin))
+	}
+	w.await(when(faults.Healed, 0, stepWithin), when(faults.Served, 0, w.plan.Phases.Recovery))
+	w.add(faults.Fault{Kind: w.space.restart(), For: w.downtime(), Maybe: true, IfUnserved: true}, victims...)
 }
 
 // drawVictims returns the targets of the blow. A lagging replica is the first follower, so the majority
@@ -137,7 +167,8 @@ func (w *stepWriter) stateWithin() int64 {
 
 func (w *stepWriter) prepareQueue() {
 	load := w.plan.Workload
-	if w.Queue == faults.Waiting || w.Queue == faults.Publishing { // a consumer would finish what the blow is to lose
+	wouldFinishBacklog := w.Queue == faults.Waiting || w.Queue == faults.Publishing || w.Queue == faults.Large
+	if wouldFinishBacklog && !w.KeepsConsumers() {
 		w.removeConsumers()
 	}
 	if w.needed && w.Impairment == partitioned && !w.space.thorough {
@@ -152,12 +183,23 @@ func (w *stepWriter) prepareQueue() {
 		w.await(when(faults.Held, w.mostHeld(), w.stateWithin()))
 	case faults.Delayed:
 		w.await(when(faults.Delayed, 1, w.stateWithin()))
+	case faults.Large:
+		w.Details.Messages = cmp.Or(w.Details.Messages, backlogOf(w.plan.Seed))
+		wanted := int64(w.Details.Messages)
+		w.await(when(faults.Large, min(wanted, checker.LargeBacklog*11/10), stepWithin/2), when(faults.Large, wanted, floodWithin))
 	}
 }
+
+// backlogOf returns the size of a seed's large backlog. Any four seeds in a row pass the round numbers
+// at which brokers change their ways.
+func backlogOf(seed uint64) int { return [...]int{2_100, 2_100, 5_200, 10_500}[(seed+3)%4] }
 
 // mostHeld returns the number of messages that the consumers of the episode's channel are to hold.
 func (w *stepWriter) mostHeld() int64 {
 	most := int64(enoughMessages)
+	if w.HasOnlyDiskErrors() || w.Impairment == halfOpenConnections {
+		most = heldToAnswer
+	}
 	for _, c := range w.plan.Workload.Consumers {
 		if c.Channel == w.Channel {
 			most = min(most, int64(c.InFlight))
@@ -167,38 +209,42 @@ func (w *stepWriter) mostHeld() int64 {
 }
 
 // removeConsumers keeps the consumers of the episode's channel away until the brokers are started again.
+// A large backlog waits on every channel, which also leaves the brokers more time for the producers.
 func (w *stepWriter) removeConsumers() {
+	channels := []string{w.Channel}
+	if w.Queue == faults.Large {
+		channels = append(without(w.plan.Workload.durableChannels(), keptChannel, w.Channel), w.Channel)
+	}
 	until := []faults.Condition{when(faults.Restarted, 0, stepWithin)}
-	w.add(faults.Fault{Kind: faults.Kill, For: stepWithin, Until: until, Maybe: true}, w.plan.Workload.consumersOf(w.Channel)...)
+	w.add(faults.Fault{Kind: faults.Kill, For: stepWithin, Until: until, Maybe: true}, w.plan.Workload.consumersOf(channels...)...)
 }
 
 // spreadProducers restarts the producers. That returns each to a broker of its own, so that the leader has one.
 func (w *stepWriter) spreadProducers() {
-	var names []string
-	for _, p := range w.plan.Workload.Producers {
-		names = append(names, p.Name)
-	}
+	names := w.plan.Workload.producerNames()
 	w.add(faults.Fault{Kind: faults.Stop, Maybe: true}, names...)
 	w.await(when(faults.Acks, int64(2*enoughMessages*len(names)), w.stateWithin()))
 }
 
 // impair adds the impairment, and makes the blow wait until it has done its work.
 func (w *stepWriter) impair(victims []string) {
-	if w.Impairment == "" {
-		return
-	}
 	f, targets, met := w.impairment(victims)
-	switch w.Moment {
-	case justAfter:
+	struck, started := when(faults.Struck, 0, stepWithin), when(faults.Started, 0, min(w.space.target.TypicalRecovery(), longestIsolation/2))
+	switch {
+	case w.Blow == NoBlow:
+		f.Until = append(met, when(faults.Elapsed, 0, briefWithin/3))
+	case w.Moment == justAfter:
 		f.Until = met
-	case restartInside:
-		startWithin := min(w.space.target.TypicalRecovery(), longestIsolation/2)
-		f.Until = []faults.Condition{when(faults.Struck, 0, stepWithin), when(faults.Started, 0, startWithin), when(faults.Sends, enoughMessages, briefWithin/2)}
+	case w.Impairment == failingReads: // a broker that exits is started again meanwhile
+		f.Until = []faults.Condition{struck, started, when(faults.Elapsed, 0, briefWithin)}
+	case w.Moment == restartInside:
+		f.Until = []faults.Condition{struck, started, when(faults.Sends, enoughMessages, briefWithin/2)}
 	default:
-		f.Until = []faults.Condition{when(faults.Struck, 0, stepWithin)}
+		f.Until = []faults.Condition{struck}
 	}
 	w.add(f, targets...)
 	switch {
+	case w.Blow == NoBlow:
 	case w.Moment == justAfter:
 		w.await(when(faults.Healed, 0, stepWithin), when(faults.Acks, enoughMessages, briefWithin))
 	case w.Queue != faults.Empty:
@@ -223,6 +269,8 @@ func (w *stepWriter) impairment(victims []string) (f faults.Fault, targets []str
 		}
 	case failingSyncs:
 		f.Kind, f.Count, f.Files = faults.FsyncError, always, faults.MessageFiles
+	case failingReads:
+		f.Kind, f.Rate, met = faults.DiskReadError, w.drawReadErrors(), nil
 	case slowDisk:
 		f.Kind, f.Factor = faults.DiskSlow, w.random.Between(10, 50)
 	default:
@@ -237,6 +285,18 @@ func (w *stepWriter) impairment(victims []string) (f faults.Fault, targets []str
 	return f, victims, met
 }
 
+// drawReadErrors returns the share of the reads that fail, in permille.
+func (w *stepWriter) drawReadErrors() int64 {
+	if w.someReads || !w.needed && w.random.Permille(500) {
+		w.Details.Error = someReads
+	}
+	w.Details.Error = cmp.Or(w.Details.Error, allReads)
+	if w.Details.Error == someReads {
+		return w.random.Between(10, 60) * 10
+	}
+	return 1000
+}
+
 func (w *stepWriter) drawWriteError() string {
 	if w.listed {
 		return cmp.Or(w.Details.Error, shortWrites)
@@ -248,7 +308,7 @@ func (w *stepWriter) drawWriteError() string {
 	switch {
 	case kind == faults.DiskFull:
 		return fullDisk
-	case w.Moment == justAfter && (w.once || w.random.Permille(500)):
+	case (w.Moment == justAfter || w.Blow == NoBlow && !w.needed) && (w.once || w.random.Permille(500)):
 		return oneShortWrite
 	}
 	return shortWrites

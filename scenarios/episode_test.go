@@ -45,6 +45,9 @@ func plannedHazards(p Plan) (names []string) {
 			continue
 		}
 		e := p.Episodes[f.Episode-1]
+		add(checker.HazardConnectionLoss, f.Kind == faults.Reset)
+		add(checker.HazardReadError, f.Kind == faults.DiskReadError)
+		add(checker.HazardLargeBacklog, e.Queue == faults.Large)
 		if e.Victim == VictimConsumer || f.Kind != e.Blow || !f.OnBroker() || e.Queue == faults.Empty {
 			add(checker.HazardRedelivery, e.Victim == VictimConsumer)
 			continue
@@ -152,7 +155,7 @@ func TestFourSeedsCoverTheCombinations(t *testing.T) {
 	for _, c := range []struct {
 		nodes         string
 		size, percent int
-	}{{"1", 2, 100}, {"1", 3, 90}, {"3", 2, 99}, {"3", 3, 75}} {
+	}{{"1", 2, 93}, {"1", 3, 63}, {"3", 2, 82}, {"3", 3, 40}} {
 		for _, from := range []uint64{1, 6, 101} {
 			var drawn []Episode
 			plans := plansOf(t, "hazards", WorldProcess, from, 4, "target.nodes="+c.nodes)
@@ -264,6 +267,66 @@ func TestAnEditedPlanOfEpisodesIsChecked(t *testing.T) {
 		edit(&p)
 		if err := p.Validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("the error is %v, want one with %q", err, want)
+		}
+	}
+}
+
+func TestEachKindOfFaultIsDrawnOrNamed(t *testing.T) {
+	for _, c := range []struct{ world, settings string }{
+		{WorldSim, ""}, {WorldProcess, ""}, {WorldDocker, ""}, {WorldProcess, "target.kind=nats target.settings.sync_interval=always"},
+	} {
+		plans := plansOf(t, "hazards", c.world, 1, seedsPerRound, strings.Fields(c.settings)...)
+		at := slices.IndexFunc(plans[0].Omissions, func(o Omission) bool { return o.Name == otherFaults })
+		if at < 0 {
+			t.Fatalf("%s %s: the plan does not name the other faults", c.world, c.settings)
+		}
+		for _, spec := range faults.Kinds() {
+			isDrawn := slices.ContainsFunc(plans, func(p Plan) bool {
+				return slices.ContainsFunc(p.Faults, func(f faults.Fault) bool { return f.Kind == spec.Kind })
+			})
+			isNamed := slices.ContainsFunc(familiesOutside(plans[0].Target), func(f family) bool {
+				return slices.Contains(f.kinds, spec.Kind) && strings.Contains(plans[0].Omissions[at].Reason, f.name)
+			})
+			if spec.In(c.world) && !isDrawn && !isNamed {
+				t.Errorf("%s %s: %s is neither drawn nor named", c.world, c.settings, spec.Kind)
+			}
+		}
+	}
+}
+
+func TestChainsAreShortAndSpareTheEpisodesWithoutARestart(t *testing.T) {
+	chained := 0
+	for _, p := range plansOf(t, "hazards", WorldSim, 1, seedsPerRound, "episodes=30") {
+		length := 1
+		for i, e := range p.Episodes {
+			if length++; !e.Details.Chained {
+				length = 1
+				continue
+			}
+			chained++
+			if length > longestChain || e.Blow == NoBlow || p.Episodes[i+1].Blow == NoBlow {
+				t.Errorf("seed %d chains episode %d, %s", p.Seed, i+1, e.Describe())
+			}
+		}
+	}
+	if chained == 0 {
+		t.Error("no episode is chained")
+	}
+}
+
+func TestAnExistingClusterGetsALargeBacklogOnlyFromAListedEpisode(t *testing.T) {
+	const cluster = "name: mine\ntarget: {kind: nats, running: [{address: '127.0.0.1:4222', kill: [a], stop: [b], start: [c]}]}\n"
+	for faults, want := range map[string]bool{"faults: hazards": false, "episodes: [{queue: large, blow: kill}]": true} {
+		s, err := Parse("mine.yaml", []byte(cluster+faults), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		plan, err := Expand(s.In(WorldProcess), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := slices.ContainsFunc(plan.Episodes, func(e Episode) bool { return e.Details.Messages > 0 }); got != want {
+			t.Errorf("%s: the plan has a large backlog: %t", faults, got)
 		}
 	}
 }

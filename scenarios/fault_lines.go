@@ -216,8 +216,8 @@ func (s Scenario) checkTriggerProcess(path string, a *afterLine) error {
 }
 
 // without returns a copy of list without the given members.
-func without(list []string, members ...string) []string {
-	var out []string
+func without[T comparable](list []T, members ...T) []T {
+	var out []T
 	for _, s := range list {
 		if !slices.Contains(members, s) {
 			out = append(out, s)

@@ -32,6 +32,8 @@ const (
 	// builds the backlogs. On the second, one consumer must take over from the other.
 	heldChannel     = "held"
 	handoverChannel = "handover"
+	// The consumer of this channel leaves for the later episodes, so that its backlog meets many restarts.
+	keptChannel = "kept"
 )
 
 // hazardChannels returns the channels to add, as YAML. A channel is left out if the scenario has it, or
@@ -41,18 +43,19 @@ func (s Scenario) hazardChannels() (added []string) {
 		return nil
 	}
 	own := s.most.channels()
-	work := form.FormatDuration(min(2*second, s.most.MsgTimeout/2/millisecond*millisecond))
-	add := func(name string, consumers int, moreKeys string) {
+	work := form.FormatDuration(min(second, s.most.MsgTimeout/2/millisecond*millisecond))
+	add := func(name, keys string) {
 		if len(own)+len(added) < maxChannels && !slices.Contains(own, name) {
-			added = append(added, fmt.Sprintf("{name: %s, consumers: %d, in_flight: 500, work: %s%s}", name, consumers, work, moreKeys))
+			added = append(added, fmt.Sprintf("{name: %s, in_flight: 500, %s}", name, keys))
 		}
 	}
 	forget := ""
 	if s.supports(target.Forget) {
 		forget = ", forget: 50%" // of one message at a time
 	}
-	add(heldChannel, 1, forget)
-	add(handoverChannel, 2, "")
+	add(heldChannel, "consumers: 1, work: "+work+forget)
+	add(handoverChannel, "consumers: 2, work: "+work)
+	add(keptChannel, "consumers: 1")
 	return added
 }
 
@@ -90,7 +93,8 @@ func (s Scenario) checkHazardFaults() error {
 func (s Scenario) hasHazardFaults() bool { return s.mode == hazardFaults }
 
 // withHazardOmissions returns the scenario with an omission if its episodes leave faults out for
-// lack of root. That is no limit of the world, so the gate needs the policy's consent.
+// lack of root. That is no limit of the world, so the gate needs the policy's consent. Another
+// omission names the faults that no episode has.
 func (s Scenario) withHazardOmissions() Scenario {
 	asRoot := s
 	asRoot.unprivileged = false
@@ -98,13 +102,16 @@ func (s Scenario) withHazardOmissions() Scenario {
 	if drawsEpisodes && s.lacksRootIn(s.selectedWorld()) && asRoot.episodeSpace(s.most, nil).needsRoot() {
 		s.knownOmissions = append(slices.Clone(s.knownOmissions), forLackOfRoot())
 	}
+	if s.hasHazardFaults() {
+		s.knownOmissions = append(slices.Clone(s.knownOmissions), omissionOfOtherFaults(s.Target))
+	}
 	return s
 }
 
 func forLackOfRoot() Omission {
 	return Omission{
 		Name:   string(faults.PowerLoss),
-		Reason: "Power losses, disk faults and partitions need root, so kills take their place. A kill does not test that writes are synced.",
+		Reason: "Power losses, disk faults and network faults need root, so kills take their place. A kill does not test that writes are synced.",
 		Switch: "run as root",
 	}
 }

@@ -35,7 +35,7 @@ func hazardPlan(t *testing.T, text, world string, root bool) Plan {
 func kindsOnBrokers(p Plan) string {
 	kinds := map[string]bool{}
 	for _, f := range p.Faults {
-		if f.OnBroker() && f.Kind != faults.Pause && f.Kind != faults.Stop && f.Kind != faults.DiskSlow {
+		if f.OnBroker() && f.Kind != faults.Pause && f.Kind != faults.Stop && f.Kind != faults.DiskSlow && f.Kind != faults.DiskReadError {
 			kinds[string(f.Kind)] = true
 		}
 	}
@@ -44,7 +44,7 @@ func kindsOnBrokers(p Plan) string {
 
 func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 	const (
-		ofDisk   = "cluster-power-loss directory-loss power-loss sync-error write-error"
+		ofDisk   = "cluster-power-loss directory-loss power-loss read-error sync-error write-error"
 		existing = "target: {kind: redis, running: [{address: '127.0.0.1:1'%s}]}"
 	)
 	for _, c := range []struct {
@@ -55,7 +55,7 @@ func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 		{"a simulated cluster", "target: {nodes: 3}", WorldSim, false, "disk-write-short fsync-error kill partition power-loss", ""},
 		{"one real node", "", WorldProcess, true, "disk-write-short fsync-error kill power-loss", ""},
 		{"an unsafe setting gets the same faults", "target: {durability: memory}", WorldProcess, true, "disk-write-short fsync-error kill power-loss", ""},
-		{"no root", "target: {nodes: 3}", WorldProcess, false, "kill", "cluster-power-loss directory-loss partition power-loss sync-error write-error"},
+		{"no root", "target: {nodes: 3}", WorldProcess, false, "kill", "cluster-power-loss connection-loss directory-loss partition power-loss read-error sync-error write-error"},
 		{"another system in Docker", "target: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, true, "kill partition", ofDisk},
 		{
 			"the same with power losses", "compose: {allow: [power-loss]}\ntarget: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, false,
@@ -115,7 +115,7 @@ func TestOnlyASingleNodeOfPestlesBrokerGetsSmallJournalFiles(t *testing.T) {
 
 func TestALackOfRootBlocksTheGate(t *testing.T) {
 	plan := hazardPlan(t, "", WorldProcess, false)
-	if len(plan.Omissions) != 1 || !plan.Omissions[0].Gap().Replaced {
+	if len(plan.Omissions) == 0 || !plan.Omissions[0].Gap().Replaced {
 		t.Errorf("the omissions are %v, want a replaced power loss", plan.Omissions)
 	}
 }

@@ -146,11 +146,18 @@ func (p Plan) limitByWorld(world string, limit limiter) {
 		limit("The power loss of a sweep keeps the changes of directories.", checker.HazardDirectoryLoss)
 		limit("After a failed sync, a sweep takes back the writes to that file, but cuts no power.", checker.HazardSyncError)
 		limit("A sweep has no fault on a consumer, and waits for no lease.", checker.HazardRedelivery, checker.HazardLeaseExpiry)
+		limit("A sweep has few messages, and breaks no connection.", checker.HazardLargeBacklog, checker.HazardConnectionLoss)
+		limit("A sweep's failing reads do not count as this hazard.", checker.HazardReadError)
 	}
 	allowed := p.permitsHolder()
 	limit(whyNotInjected(world, t, allowed, faults.PowerLoss), hazardsOfPowerLoss()...)
 	limit(whyNotInjected(world, t, allowed, faults.DiskFull), checker.HazardWriteError)
 	limit(whyNotInjected(world, t, allowed, faults.FsyncError), checker.HazardSyncError)
+	limit(whyNotInjected(world, t, allowed, faults.DiskReadError), checker.HazardReadError)
+	hasFlood := slices.ContainsFunc(p.Episodes, func(e Episode) bool { return e.Queue == faults.Large })
+	if t.Existing() && !hasFlood {
+		limit("An existing cluster gets a large backlog only from a listed episode.", checker.HazardLargeBacklog)
+	}
 	if hasHeldDisks(world, t) {
 		p.limitByDiskFaults(limit)
 	}
@@ -164,7 +171,7 @@ func (p Plan) limitByWorld(world string, limit limiter) {
 		limit("No consumer can let a lease expire: "+r.Why+".", checker.HazardLeaseExpiry)
 	}
 	if slices.ContainsFunc(p.Omissions, isForLackOfRoot) {
-		limit("Its faults need root.", append(hazardsOfPowerLoss(), checker.HazardWriteError, checker.HazardPartition)...)
+		limit("Its faults need root.", append(hazardsOfPowerLoss(), checker.HazardWriteError, checker.HazardReadError, checker.HazardPartition, checker.HazardConnectionLoss)...)
 	}
 }
 

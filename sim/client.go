@@ -128,6 +128,10 @@ func (c *client) handle(now int64, in *input) {
 		c.report(now, workload.Event{Kind: workload.EvRelease})
 	case evRush:
 		c.report(now, workload.Event{Kind: workload.EvRush, Count: int(in.event.A)})
+	case evRushLong:
+		c.report(now, workload.Event{Kind: workload.EvRushLong, Count: int(in.event.A)})
+	case evFlood:
+		c.report(now, workload.Event{Kind: workload.EvFlood, Count: int(in.event.A)})
 	case evDrain:
 		c.report(now, workload.Event{Kind: workload.EvDrain})
 	}

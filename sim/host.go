@@ -128,6 +128,10 @@ func (w *world) execute(now int64, e *run.Effect) {
 		p.post(now+maxCallLatency, evRelease, 0)
 	case run.Rush:
 		p.post(now+minCallLatency, evRush, uint64(e.Count))
+	case run.RushLong:
+		p.post(now+minCallLatency, evRushLong, uint64(e.Count))
+	case run.Flood:
+		p.post(now+minCallLatency, evFlood, uint64(e.Count))
 	case run.ReadReplicas:
 		w.readReplicas(now, e.Channels)
 	case run.Impose:

@@ -91,6 +91,8 @@ const (
 	evHold      // a consumer must leave its further deliveries unanswered, or a producer start no messages
 	evRelease   // a client must go on as usual
 	evRush      // a producer must send up to A extra messages
+	evRushLong  // the same, with long messages
+	evFlood     // the same, at full speed and with some large messages
 )
 
 const never = int64(1<<63 - 1)

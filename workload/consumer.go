@@ -167,7 +167,8 @@ func (c *Consumer) deliver(now int64, d Delivery, fx *Effects) {
 	}
 	switch {
 	case c.holding:
-		c.held = append(c.held, heldDelivery{token: d.Token, line: line, until: forever})
+		requeue := again && c.chosen("requeue", line.ID, d.Attempts, c.cfg.RequeuePermille)
+		c.held = append(c.held, heldDelivery{token: d.Token, line: line, until: forever, requeue: requeue})
 	case line.ID == c.forgetNext:
 		c.forgetNext, c.forgotTwice = "", line.ID
 		c.forget(now, line, d.Token, fx)

@@ -42,8 +42,11 @@ const (
 	EvSkip       // producer: give up the next Count messages without sending them
 
 	EvHold    // a consumer answers no further delivery before EvRelease, and a producer starts no message
-	EvRelease // a consumer finishes those deliveries, and a producer returns to its usual pace
+	EvRelease // a consumer answers those deliveries, and a producer returns to its usual pace
 	EvRush    // producer: start up to Count extra messages, each as soon as no send is under way
+
+	EvRushLong // producer: like EvRush, with payloads of LongSize
+	EvFlood    // producer: start up to Count extra messages as fast as it may, and make some as large as the target accepts
 )
 
 // Event is an input to a Producer or Consumer.

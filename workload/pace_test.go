@@ -1,6 +1,9 @@
 package workload
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestAProducerChangesItsPaceOnRequest(t *testing.T) {
 	cfg := producerConfig()
@@ -34,5 +37,46 @@ func TestAProducerChangesItsPaceOnRequest(t *testing.T) {
 		if sends != step.sends {
 			t.Fatalf("step %d: %d sends, want %d", i, sends, step.sends)
 		}
+	}
+}
+
+// floodSizes returns the body sizes of a flood, if the target refuses those above a limit.
+func floodSizes(t *testing.T, count, limit int) (acked, refused []int) {
+	t.Helper()
+	cfg := producerConfig()
+	cfg.Interval, cfg.Timeout, cfg.Pending = 10_000*ms, 10_000*ms, 4
+	p, err := NewProducer(cfg, Resume{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	events := []Event{{Kind: EvStart}, {Kind: EvFlood, Count: count}}
+	for ; len(events) > 0; events = events[1:] {
+		var fx Effects
+		p.Step(ms, events[0], &fx)
+		for _, e := range fx.List {
+			for _, s := range e.Sends {
+				if len(s.Body) > limit {
+					refused, events = append(refused, len(s.Body)), append(events, Event{Kind: EvFail, ID: s.ID, Try: s.Try})
+				} else {
+					acked, events = append(acked, len(s.Body)), append(events, Event{Kind: EvAck, ID: s.ID, Try: s.Try})
+				}
+			}
+		}
+	}
+	if len(p.open) > 0 {
+		t.Errorf("%d messages wait for a retry", len(p.open))
+	}
+	return acked, refused
+}
+
+func TestAFloodHasMessagesAsLargeAsTheTargetAccepts(t *testing.T) {
+	acked, _ := floodSizes(t, 700, 1<<20)
+	if len(acked) != 701 || slices.Max(acked) != mostFloodBytes {
+		t.Errorf("%d messages, of which the largest has %d bytes", len(acked), slices.Max(acked))
+	}
+	const limit = 65_535
+	acked, refused := floodSizes(t, 2100, limit)
+	if largest := slices.Max(acked); largest < limit*3/4 || len(refused) > 10 {
+		t.Errorf("the largest message has %d bytes, after %d refusals", largest, len(refused))
 	}
 }

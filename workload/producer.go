@@ -77,7 +77,7 @@ type Producer struct {
 	credit    int // number of requested messages that have not been started
 	silent    silence
 	holding   bool // between EvHold and EvRelease
-	rush      int  // number of extra messages that EvRush still allows
+	extra     extra
 	malformed malformedSends
 	phase     producerPhase
 	pause     int64 // current backoff between attempts to send the end-of-run marker
@@ -107,6 +107,8 @@ type outgoing struct {
 	size    int
 	delay   int64  // delivery delay of a deferred message; 0 if not deferred
 	batch   uint64 // number of the first message in this message's batch
+
+	probesLimit bool // it may exceed the target's size limit, and is not tried again
 
 	awaitsCopy bool    // it is to be sent again, whatever the response
 	withheld   []Event // the responses that have come meanwhile
@@ -182,9 +184,9 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 	case EvHold:
 		p.holding = true
 	case EvRelease:
-		p.holding, p.rush = false, 0
-	case EvRush:
-		p.rush = e.Count
+		p.holding, p.extra.left = false, 0
+	case EvRush, EvRushLong, EvFlood:
+		p.extra.kind, p.extra.left = e.Kind, e.Count
 	case EvCredit:
 		p.credit = e.Count
 	case EvMalformed:
@@ -256,10 +258,7 @@ func (p *Producer) advance(now int64, fx *Effects) {
 		}
 		p.scheduleNext()
 	}
-	if p.mayRush() {
-		p.rush--
-		p.startNext(now, fx)
-	}
+	p.startExtra(now, fx)
 	if p.phase == draining && len(p.open) == 0 {
 		if p.phase = duplicating; p.cfg.Tries > 1 && p.cfg.Only == nil {
 			p.sendTwice(now, fx)
@@ -408,6 +407,9 @@ func (p *Producer) handleOutcome(now int64, e Event, fx *Effects) {
 		p.giveUp(now, m, fx)
 		p.sentinel = now + p.pause
 		p.pause = min(2*p.pause, maxSentinelPause)
+	case m.probesLimit:
+		p.lowerLimit(m)
+		p.giveUp(now, m, fx)
 	case p.phase == stopping || m.try >= p.cfg.Tries:
 		p.giveUp(now, m, fx)
 	default:

@@ -1,7 +1,5 @@
 package workload
 
-import "slices"
-
 // forever is a time that is never reached.
 const forever = int64(1<<63 - 1)
 
@@ -69,11 +67,4 @@ func (p *Producer) skipExcluded() {
 // mayStartOnSchedule reports whether the producer starts its next message when that is due.
 func (p *Producer) mayStartOnSchedule() bool {
 	return p.phase == producing && !p.cfg.OnRequest && !p.holding && p.pendingPublishes() < p.cfg.Pending
-}
-
-// mayRush reports whether the producer starts an extra message now. A producer with a list of
-// messages never does, because those keep their send times.
-func (p *Producer) mayRush() bool {
-	isSending := func(m *outgoing) bool { return m.sending }
-	return p.rush > 0 && p.cfg.Only == nil && p.mayStartOnSchedule() && !slices.ContainsFunc(p.open, isSending)
 }

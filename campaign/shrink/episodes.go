@@ -100,13 +100,13 @@ func (s *search) replaceEpisodes(ctx context.Context) {
 		span, happened := base.trial.times.faults[f.Ref]
 		switch {
 		case f.Episode == 0:
-		case f.ForGood:
-			return // only an episode can keep a consumer away
+		case f.ForGood, p.Episodes[f.Episode-1].Queue == faults.Large:
+			return // only an episode can keep a consumer away, or flood the brokers
 		case !happened:
 			tookNoEffect = append(tookNoEffect, f.Ref)
 		default:
 			spec, _ := faults.Find(f.Kind)
-			f.Episode, f.Await, f.Until = 0, nil, nil
+			f.Episode, f.Await, f.Until, f.IfUnserved = 0, nil, nil, false
 			f.Anchor = faults.Anchor{At: max(0, span.From-base.trial.ChaosBegan)}
 			f.For = min(max(span.To-span.From, spec.MinFor), spec.MaxFor)
 			f.Target = base.trial.targetOf(f.Ref)

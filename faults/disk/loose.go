@@ -178,7 +178,9 @@ func (l *Loose) Full() bool {
 func (l *Loose) FailsOpen() bool {
 	l.lock()
 	defer l.mu.Unlock()
-	return l.shouldInject(faults.DiskReadError)
+	const quarter = 250 // at the full rate, a start would rarely get as far as a read
+	f := l.faults[faults.DiskReadError]
+	return f != nil && f.draw.Permille(quarter) && l.shouldInject(faults.DiskReadError)
 }
 
 // FailsDirectorySync reports whether an fsync-error fault fails the sync of a directory. If so, it

@@ -28,6 +28,7 @@
 //   - "twice": a producer sends one new message twice.
 //   - "first-copy": a producer sends one new message, which "second-copy" sends again.
 //   - "skip N": a producer gives up its next N messages without sending them.
+//   - "rush N", "rush-long N" and "flood N": a producer sends N extra messages; see workload.EvRush.
 //   - "hold": a consumer answers no further delivery until "release".
 //   - "drain": send no new messages, resolve the pending ones, publish the sentinel and
 //     keep running. A consumer just continues.
@@ -194,12 +195,14 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 					return fmt.Errorf("standard input: invalid time %.40q in a hush command: must be an integer number of nanoseconds", argument)
 				}
 				pending = append(pending, workload.Event{Kind: workload.EvSilence, Until: t})
-			case "send", "skip", "rush":
+			case "send", "skip", "rush", "rush-long", "flood":
 				n, err := strconv.Atoi(argument)
 				if err != nil || n < 0 {
 					return fmt.Errorf("standard input: invalid count %.40q in a %s command: must be a whole number", argument, word)
 				}
-				kind := map[string]workload.EventKind{"send": workload.EvCredit, "skip": workload.EvSkip, "rush": workload.EvRush}[word]
+				kind := map[string]workload.EventKind{
+					"send": workload.EvCredit, "skip": workload.EvSkip, "rush": workload.EvRush, "rush-long": workload.EvRushLong, "flood": workload.EvFlood,
+				}[word]
 				pending = append(pending, workload.Event{Kind: kind, Count: n})
 			case "malformed":
 				n, err := strconv.Atoi(argument)
@@ -222,7 +225,7 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 			case "quit":
 				c.Stop()
 			default:
-				return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, skip, rush, malformed, twice, first-copy, second-copy, hold, release, drain or quit", command)
+				return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, skip, rush, rush-long, flood, malformed, twice, first-copy, second-copy, hold, release, drain or quit", command)
 			}
 		case err := <-problems:
 			return err

@@ -83,6 +83,10 @@ func (l *runner) execute(e *run.Effect) {
 		l.check(l.Host.Tell(e.Process, "release"))
 	case run.Rush:
 		l.check(l.Host.Tell(e.Process, "rush "+strconv.Itoa(e.Count)))
+	case run.RushLong:
+		l.check(l.Host.Tell(e.Process, "rush-long "+strconv.Itoa(e.Count)))
+	case run.Flood:
+		l.check(l.Host.Tell(e.Process, "flood "+strconv.Itoa(e.Count)))
 	case run.ReadReplicas:
 		go l.readReplicas(l.cluster.Members(), e.Channels)
 	case run.SeekLoss:

@@ -8,6 +8,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/format"
+	"pestle/run"
 	"pestle/services/app"
 )
 
@@ -79,6 +80,9 @@ func (l *runner) pickUpCertain() {
 		return
 	}
 	for _, p := range l.Certain() {
+		if p.Violations[0].Code == checker.CauseMessageStranded && !l.found.has(p.Slug) {
+			l.enqueue(run.Event{Kind: run.Stranded})
+		}
 		if !l.found.has(p.Slug) { // its cause may still change, from a late broker to an absent one
 			l.found = &Finding{Property: p.Slug, Fingerprint: p.Slug, Text: p.Violations[0].Detail, OfBrokers: true, Earlier: l.found}
 		}

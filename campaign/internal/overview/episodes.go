@@ -45,8 +45,8 @@ func episodeTables(c result.Campaign) (tables []episodeTable) {
 func newEpisodeTable(scenario string, counts []result.EpisodeCount) episodeTable {
 	t := episodeTable{
 		Scenario: scenario, Combinations: len(counts),
-		Blows:  []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss, faults.Pause},
-		Queues: []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed},
+		Blows:  []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss, faults.Pause, scenarios.NoBlow},
+		Queues: []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed, faults.Large},
 	}
 	slices.SortFunc(counts, func(a, b result.EpisodeCount) int {
 		return cmp.Or(cmp.Compare(a.Impairment, b.Impairment), cmp.Compare(a.Moment, b.Moment), cmp.Compare(a.Victim, b.Victim))

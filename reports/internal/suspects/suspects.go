@@ -26,6 +26,7 @@ type Suspect struct {
 type Watch struct {
 	faults   faultList
 	ready    map[string][]int64 // the times at which each broker became ready
+	settles  []int64            // the times at which the run began to settle an episode
 	messages messages
 }
 
@@ -39,6 +40,8 @@ func (w *Watch) Observe(e *history.Event) {
 			w.ready = map[string][]int64{}
 		}
 		w.ready[strings.Clone(e.Target)] = append(w.ready[e.Target], e.T)
+	case e.What == history.NoteSettling:
+		w.settles = append(w.settles, e.T)
 	case e.ID != "":
 		w.messages.observe(e)
 	}
@@ -108,8 +111,11 @@ func (w *Watch) blamed(property string, v checker.Violation, earlier faultList) 
 			return firstOf(earlier.activeSince(m.sentAt).where(fault.destroys).justBefore(), earlier.justBefore())
 		}
 	case checker.Drain:
+		if m != nil && v.Code == checker.CauseMessageStranded {
+			return w.ofStranding(m, v, earlier)
+		}
 		if stranded := w.messages.oldestUnfinished(v.Channel, v.T); stranded != nil {
-			return ofStranding(stranded, v.Channel, earlier)
+			return w.ofStranding(stranded, v, earlier)
 		}
 	}
 	return earlier.justBefore()
@@ -142,12 +148,35 @@ func (w *Watch) ofLoss(m *message, v checker.Violation, earlier faultList) fault
 		return ofPeriod(m, from, to, earlier)
 	}
 	if d := m.lastDelivery(v.Channel, v.T); d != nil {
-		from = max(from, d.at-inTransit)
+		from = max(from, d.at-inTransit, w.settledBy(d.at))
 	}
 	if passedAt, passed := w.messages.passed(m, v.Channel); passed {
 		to = min(to, passedAt)
 	}
-	return ofPeriod(m, from, to, earlier)
+	likely := ofPeriod(m, from, to, earlier)
+	if len(w.settles) == 0 {
+		return likely
+	}
+	// Any episode can lose a message. There is more than one here only in a chain, or on the kept channel.
+	active := earlier.beganBy(to).activeSince(from)
+	if len(active) == 0 {
+		return likely
+	}
+	isActive := func(f fault) bool { return slices.ContainsFunc(active, func(o fault) bool { return o.ref == f.ref }) }
+	likely = likely.where(isActive)
+	isOther := func(f fault) bool { return !slices.ContainsFunc(likely, func(o fault) bool { return o.ref == f.ref }) }
+	return slices.Concat(likely, firstOf(active.where(fault.hitsBroker), active).where(isOther))
+}
+
+// settledBy returns the latest time, up to t, at which the run began to settle an episode. Nothing from
+// before that episode's faults was then still in transit.
+func (w *Watch) settledBy(t int64) (at int64) {
+	for _, began := range w.settles {
+		if began <= t {
+			at = began
+		}
+	}
+	return at
 }
 
 // inTransit is how long a delivery may have been on its way, in ns.
@@ -168,13 +197,15 @@ func ofPeriod(m *message, from, to int64, earlier faultList) faultList {
 
 // ofStranding returns the fault after which a channel no longer delivered a message. A message that
 // its consumer has ignored on purpose needs no fault.
-func ofStranding(m *message, channel string, earlier faultList) faultList {
-	d := m.on(channel)
-	if d == nil {
-		return earlier.beganBy(m.storedBy()).justBefore()
-	}
-	if d.ignored {
+func (w *Watch) ofStranding(m *message, v checker.Violation, earlier faultList) faultList {
+	d := m.on(v.Channel)
+	switch {
+	case d != nil && d.ignored:
 		return nil
+	case len(w.settles) > 0:
+		return w.ofLoss(m, v, earlier)
+	case d == nil:
+		return earlier.beganBy(m.storedBy()).justBefore()
 	}
 	later := earlier.activeSince(d.at).where(func(f fault) bool { return f.destroys() || f.spec.Ends && f.hits(d.consumer) })
 	return later[:min(len(later), 1)]
@@ -198,14 +229,15 @@ func episodeOf(ref int, planned []faults.Fault) int {
 	return planned[i].Episode
 }
 
-// blowOf returns the first fault of an episode that ended or paused a broker, or nil.
+// blowOf returns the first fault of an episode that ended or paused a broker, or else the last that hit
+// one. It returns nil if none did.
 func (list faultList) blowOf(episode int, planned []faults.Fault) *fault {
-	for i, f := range list {
-		if episode != 0 && f.spec.Class == faults.OfProcess && f.hitsBroker() && episodeOf(f.ref, planned) == episode {
-			return &list[i]
-		}
+	own := list.where(func(f fault) bool { return episode != 0 && f.hitsBroker() && episodeOf(f.ref, planned) == episode })
+	blows := firstOf(own.where(func(f fault) bool { return f.spec.Class == faults.OfProcess }), own.latestFirst())
+	if len(blows) == 0 {
+		return nil
 	}
-	return nil
+	return &blows[0]
 }
 
 // storedBy returns when the message was known to be stored. An ack of a duplicate stores nothing, so

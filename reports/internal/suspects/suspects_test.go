@@ -43,6 +43,8 @@ func (s *script) ready() {
 	s.add(history.Event{Ev: history.Note, What: history.NoteReady, Target: "broker-1"})
 }
 
+func (s *script) settle() { s.add(history.Event{Ev: history.Note, What: history.NoteSettling}) }
+
 func (s *script) publish(id string) {
 	s.add(history.Event{Ev: history.Attempt, Src: "producer-1", ID: id})
 	s.add(history.Event{Ev: history.Ack, Src: "producer-1", ID: id})
@@ -60,6 +62,7 @@ func (s *script) pass(id string) {
 
 func TestSuspects(t *testing.T) {
 	lost := checker.Violation{ID: "m", Channel: "c"}
+	stranded := checker.Violation{ID: "m", Channel: "c", Code: checker.CauseMessageStranded}
 	for _, c := range []struct {
 		name, property string
 		violation      checker.Violation
@@ -74,6 +77,23 @@ func TestSuspects(t *testing.T) {
 			s.pass("later")
 			s.strike(4, faults.Kill)
 		}, []string{"3/3 power-loss"}},
+		{"a settled restart cannot have stranded a message that was delivered right after it", checker.Drain, stranded, func(s *script) {
+			s.publish("m")
+			s.strike(1, faults.Kill)
+			s.Observe(&history.Event{T: s.now + 1, Ev: history.Note, What: history.NoteSettling})
+			s.Observe(&history.Event{T: s.now + 2, Ev: history.Consume, Src: "consumer-c-1", Channel: "c", ID: "m"})
+			s.strike(2, faults.DiskWriteShort)
+			s.settle()
+		}, []string{"2/2 disk-write-short"}},
+		{"a loss on an unread channel has every episode since the ack", checker.NoDataLoss, lost, func(s *script) {
+			s.strike(1, faults.Kill)
+			s.settle()
+			s.publish("m")
+			s.strike(2, faults.Pause)
+			s.settle()
+			s.strike(3, faults.Kill)
+			s.settle()
+		}, []string{"3/3 kill", "2/2 pause"}},
 		{"a channel that passes nothing leaves several", checker.NoDataLoss, lost, func(s *script) {
 			s.publish("m")
 			s.strike(1, faults.PowerLoss)

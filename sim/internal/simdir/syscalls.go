@@ -225,6 +225,9 @@ func (h *handle) ReadAt(p []byte, at int64) (int, error) {
 			return 0, d.injected(err)
 		}
 	}
+	if d.loading && d.Disk.FailsRead() {
+		return 0, disk.ErrIO
+	}
 	n := d.Disk.ReadAt(h.inode, at, p)
 	if d.loading && d.Loaded != nil {
 		d.Loaded(h.name, p[:n])

@@ -21,10 +21,14 @@ func episodesOf(p scenarios.Plan) *node {
 		if d.Broker > 0 {
 			broker = number("broker", int64(d.Broker))
 		}
+		var messages *node
+		if d.Messages > 0 {
+			messages = number("messages", int64(d.Messages))
+		}
 		items = append(items, mapping("",
-			text("queue", string(e.Queue)).always(), text("impairment", e.Impairment), text("error", d.Error), on("all_files", d.AllFiles),
+			text("queue", string(e.Queue)).always(), messages, text("impairment", e.Impairment), text("error", d.Error), on("all_files", d.AllFiles),
 			text("blow", string(e.Blow)), text("model", d.Model), text("moment", e.Moment).always(), text("again", d.Again),
-			text("victim", e.Victim).always(), broker, on("long", d.Long), text("channel", e.Channel),
+			text("victim", e.Victim).always(), broker, on("long", d.Long), text("channel", e.Channel), on("chained", d.Chained),
 		))
 	}
 	return list("episodes", items...).onLines()

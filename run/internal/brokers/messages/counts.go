@@ -29,6 +29,21 @@ func (l *Ledger) Sends() int64 { return l.sends }
 // Acks returns the number of sends that were acknowledged.
 func (l *Ledger) Acks() int64 { return l.acks }
 
+// Bytes returns the sum of the sizes of all sends.
+func (l *Ledger) Bytes() int64 { return l.bytes }
+
+// Missing returns the number of messages that were acknowledged by the time acked and are due by the
+// time due, and that a channel has neither finished nor delivered since the time calm.
+func (l *Ledger) Missing(channel string, calm, acked, due int64) int64 {
+	return l.countOn(channel, func(m *message, d delivery) bool {
+		isDue := max(m.dueAt, d.dueAt, d.expiresAt) <= due
+		return m.ackedAt > l.excusedUntil && m.ackedAt <= acked && isDue && d.deliveredAt < calm
+	})
+}
+
+// Excuse keeps the messages that were acknowledged until a time from counting as missing.
+func (l *Ledger) Excuse(until int64) { l.excusedUntil = until }
+
 // Unfinished returns the number of messages that are being published, or that a channel must still finish.
 func (l *Ledger) Unfinished() int64 {
 	return l.count(func(m *message) bool { return m.isPublishing() || m.isOwed() })
@@ -37,7 +52,7 @@ func (l *Ledger) Unfinished() int64 {
 // Waiting returns the number of messages that were acknowledged since a time, are not deferred, and have
 // never been delivered on a channel.
 func (l *Ledger) Waiting(channel string, since int64) int64 {
-	return l.countOn(channel, func(m *message, d delivery) bool { return m.ackedAt >= since && m.dueAt == 0 && !d.delivered })
+	return l.countOn(channel, func(m *message, d delivery) bool { return m.ackedAt >= since && m.dueAt == 0 && d.deliveredAt == 0 })
 }
 
 // Held returns the number of acknowledged messages that a consumer of a channel has, and has not answered.

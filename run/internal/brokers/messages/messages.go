@@ -1,7 +1,7 @@
 // Package messages follows the workload's messages through a run, so that the steps of an episode can
 // wait for them to be in a state. It decides when a fault starts, and never judges the target.
 //
-//	l := messages.New([]string{"ordered", "held"})
+//	l := messages.New([]string{"ordered", "held"}, lease)
 //	l.Observe(&event) // for each line of the history
 //	if l.Waiting("held", began) >= 5 {
 //		strike()
@@ -21,13 +21,16 @@ import (
 // Ledger holds the messages that some channel has not finished. A nil Ledger ignores events.
 type Ledger struct {
 	channels []string
+	lease    int64
 	byID     map[string]*message
 	open     []*message // in order of their first event; those that are done leave it lazily
 
-	sends, acks int64
-	servedAt    map[string]int64 // by producer, when it began the latest send that was acknowledged
-	deliveredAt map[string]int64 // by channel, the time of its latest delivery
-	publishes   []publish        // those that have ended since the last call of ForgetPublishes
+	sends, acks  int64
+	bytes        int64            // the sizes of all sends
+	servedAt     map[string]int64 // by producer, when it began the latest send that was acknowledged
+	deliveredAt  map[string]int64 // by channel, the time of its latest delivery
+	excusedUntil int64            // see Excuse
+	publishes    []publish        // those that have ended since the last call of ForgetPublishes
 }
 
 // message is the state of one message. Its times are 0 until the event has happened.
@@ -44,18 +47,19 @@ type message struct {
 
 // delivery is the state of a message on one channel.
 type delivery struct {
-	delivered bool
-	finished  bool
-	holder    string // the consumer that has not answered the latest delivery, or ""
-	dueAt     int64  // end of the delay of a requeue
+	deliveredAt int64 // time of the latest delivery, or 0
+	finished    bool
+	holder      string // the consumer that has not answered the latest delivery, or ""
+	dueAt       int64  // end of the delay of a requeue
+	expiresAt   int64  // end of the lease of a delivery that its consumer ignores on purpose
 }
 
 // publish is the time from the first send of a message until its producer is done with it.
 type publish struct{ from, to int64 }
 
-// New returns the ledger of a workload with these channels.
-func New(channels []string) *Ledger {
-	return &Ledger{channels: channels, byID: map[string]*message{}, servedAt: map[string]int64{}, deliveredAt: map[string]int64{}}
+// New returns the ledger of a workload with these channels, and with a lease in ns.
+func New(channels []string, lease int64) *Ledger {
+	return &Ledger{channels: channels, lease: lease, byID: map[string]*message{}, servedAt: map[string]int64{}, deliveredAt: map[string]int64{}}
 }
 
 // Observe records a line of the history.
@@ -83,6 +87,7 @@ func (l *Ledger) sent(e *history.Event) {
 		m.producer, m.firstSentAt = e.Src, e.T
 	}
 	m.lastSentAt = e.T
+	l.bytes += int64(e.Size)
 	if e.Defer > 0 {
 		m.dueAt = e.T + e.Defer
 	}
@@ -110,7 +115,8 @@ func (l *Ledger) observeDelivery(e *history.Event) {
 	d := &m.copies[channel]
 	switch e.Ev {
 	case history.Consume:
-		d.delivered, d.holder, d.dueAt = true, e.Src, 0
+		d.deliveredAt, d.holder = e.T, e.Src
+		d.dueAt, d.expiresAt = 0, 0
 		l.deliveredAt[e.Channel] = max(l.deliveredAt[e.Channel], e.T)
 	case history.Requeue:
 		d.holder, d.dueAt = "", e.T+e.Defer
@@ -126,6 +132,10 @@ func (l *Ledger) observeNote(e *history.Event) {
 		if m := l.byID[e.ID]; m != nil {
 			l.endPublish(m, e.T)
 			m.givenUp = true
+		}
+	case history.NoteForgot:
+		if m, channel := l.byID[e.ID], slices.Index(l.channels, e.Channel); m != nil && channel >= 0 {
+			m.copies[channel].expiresAt = e.T + l.lease
 		}
 	case history.NoteStarted:
 		l.forgetEarlierLife(e.Src)

@@ -7,7 +7,7 @@ import (
 )
 
 func ledgerOf(events ...history.Event) *Ledger {
-	l := New([]string{"a", "b"})
+	l := New([]string{"a", "b"}, 500)
 	for i := range events {
 		events[i].T, events[i].ID = int64(10*(i+1)), "m"
 		l.Observe(&events[i])
@@ -70,5 +70,31 @@ func TestAnAckOfAnEarlierSendIsNoService(t *testing.T) {
 	}
 	if !l.IsServed("producer-1", 10) {
 		t.Error("the producer is not served")
+	}
+}
+
+func TestMissingMessages(t *testing.T) {
+	forgot := history.Event{Ev: history.Note, What: history.NoteForgot, Src: "consumer-a", Channel: "a"}
+	consumed := on("a", history.Consume) // at 30
+	for _, c := range []struct {
+		name      string
+		events    []history.Event
+		calm, due int64
+		want      int64
+	}{
+		{"never delivered", []history.Event{sent, acked}, 0, 100, 1},
+		{"not acknowledged", []history.Event{sent}, 5, 100, 0},
+		{"delivered since the last fault", []history.Event{sent, acked, consumed}, 25, 100, 0},
+		{"delivered only before it", []history.Event{sent, acked, consumed}, 35, 100, 1},
+		{"finished", []history.Event{sent, acked, consumed, on("a", history.Finish)}, 50, 100, 0},
+		{"deferred", []history.Event{deferred, acked}, 25, 100, 0},
+		{"deferred, and due", []history.Event{deferred, acked}, 25, 2000, 1},
+		{"requeued with a delay", []history.Event{sent, acked, consumed, requeued}, 50, 100, 0},
+		{"ignored within its lease", []history.Event{sent, acked, consumed, forgot}, 50, 100, 0},
+		{"ignored beyond its lease", []history.Event{sent, acked, consumed, forgot}, 50, 600, 1},
+	} {
+		if got := ledgerOf(c.events...).Missing("a", max(c.calm, 1), 100, c.due); got != c.want {
+			t.Errorf("%s: %d are missing, want %d", c.name, got, c.want)
+		}
 	}
 }

@@ -1,0 +1,108 @@
+package checker
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+
+	"pestle/history"
+)
+
+// settledRun has a kill that ends at 3 s, and a wait from 4 s. With a lease of 5 s and a bound of 4 s, a
+// message is stranded at 12 s.
+const settledRun = killOne + "4000 h settling defer=5000; 8000 p1 tick; 11900 p1 tick; 12500 p1 tick; 15000 p1 tick; 17900 p1 tick;"
+
+func strandedCodes(t *testing.T, lines string) string {
+	t.Helper()
+	var codes []string
+	cfg := hazardConfig(1)
+	cfg.Exact = true
+	for _, p := range hazardVerdict(t, cfg, lines).Properties {
+		for _, v := range p.Violations {
+			if p.Slug == Drain || p.Slug == NoDataLoss {
+				codes = append(codes, v.Code)
+			}
+		}
+	}
+	return strings.Join(codes, " ")
+}
+
+func TestAMessageIsStrandedAfterItsLeaseAndTheRecoveryBound(t *testing.T) {
+	const another = "200 p1 attempt 2; 201 p1 ack 2;"
+	deliveredAt := func(ms string) string { return ms + " o1 consume p1-1 @1 target=broker-1;" }
+	for _, c := range []struct{ name, lines, want string }{
+		{"in time", settledRun + deliveredAt("11950"), ""},
+		{"late", settledRun + deliveredAt("13000"), CauseMessageStranded},
+		{"brought back by a later restart", settledRun + "18000 h episode-ended;" + backlogDelivered, CauseMessageStranded},
+		{"lost", settledRun, causeAckedMessageLost},
+		{"without a wait", killOne + backlogDelivered, ""},
+		{"behind a backlog that moves", settledRun + another + "11000 o1 consume p1-2 @2;" + deliveredAt("14900"), ""},
+		{"overtaken by newer messages", settledRun + "5000 p1 attempt 2; 5001 p1 ack 2; 11000 o1 consume p1-2 @2;" + deliveredAt("14900"), CauseMessageStranded},
+		{"not due yet", settledRun + strings.Replace(requeued, "4000", "11000", 1) + "14000 o1 consume p1-1 @1 attempts=2", ""},
+		{"requeued, and overdue", settledRun + requeued + "14000 o1 consume p1-1 @1 attempts=2", CauseMessageStranded},
+		{"on the unread channel", settledRun + "1000 h channel-unread topic=" + testTopic + " channel=ordered;" + backlogDelivered, ""},
+	} {
+		if got := strandedCodes(t, c.lines); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestAStrandedMessageIsCertainBeforeTheDrain(t *testing.T) {
+	c := New(hazardConfig(1))
+	for _, e := range script(hazardRun + strings.ReplaceAll(settledRun, ";", "\n")).events(t) {
+		if e.What == history.PhaseDrain {
+			break
+		}
+		if err := c.Observe(&e); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if list := c.Certain(); len(list) != 1 || list[0].Violations[0].Code != CauseMessageStranded {
+		t.Errorf("certain are %+v", list)
+	}
+}
+
+func TestTheHazardsOfConnectionsVolumeAndReads(t *testing.T) {
+	const (
+		resetProducer = "150 h fault reset producer-1 effective 5 peer=broker-1; 151 h fault reset producer-1 ended 5;"
+		resetConsumer = "150 h fault reset consumer-ordered-1 effective 6 peer=broker-1; 151 h fault reset consumer-ordered-1 ended 6;"
+		restart       = "3000 h restarted broker-1; 3200 h ready broker-1;"
+	)
+	readsFail := func(from string) string {
+		return from + " h fault disk-read-error broker-1 effective 9; 3500 h fault disk-read-error broker-1 ended 9;"
+	}
+	backlog := func(count int, size string) (lines string) {
+		for i := 100; i < 100+count; i++ {
+			n := strconv.Itoa(i)
+			lines += "500 p1 attempt " + n + " size=" + size + "; 501 p1 ack " + n + "; 21000 o1 consume p1-" + n + " @" + n + " size=" + size + ";"
+			size = "10"
+		}
+		return lines
+	}
+	for _, c := range []struct{ name, lines, want string }{
+		{"resets in both directions", deliveredAtOnce + resetProducer + resetConsumer, "connection-loss"},
+		{"a reset of the producer alone", deliveredAtOnce + resetProducer, ""},
+		{"resets of idle connections", deliveredAtOnce + strings.ReplaceAll(resetProducer+resetConsumer, "15", "915"), ""},
+		{"failing reads in a start", killOne + restart + readsFail("3100") + backlogDelivered, "node-crash read-error"},
+		{"failing reads after the start", killOne + restart + readsFail("3300") + backlogDelivered, "node-crash"},
+		{"a large backlog", killOne + backlog(LargeBacklog, "300000") + backlogDelivered, "node-crash large-backlog"},
+		{"many small messages", killOne + backlog(LargeBacklog, "10") + backlogDelivered, "node-crash"},
+		{"few messages", killOne + backlog(20, "300000") + backlogDelivered, "node-crash"},
+	} {
+		if got := testedHazards(hazardVerdict(t, hazardConfig(1), c.lines)); got != c.want {
+			t.Errorf("%s: tested %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestADiskErrorExcusesOnlyTheFinishesOfItsTime(t *testing.T) {
+	for finishedAt, want := range map[string]Status{"1200": Pass, "1600": Fail} {
+		lines := diskFull + finishedAt + " o1 consume p1-1 @1 target=broker-1;" + deliveredAgain
+		for _, p := range hazardVerdict(t, hazardConfig(1), lines).Properties {
+			if p.Slug == DeliveryGuarantee && p.Status != want {
+				t.Errorf("a finish at %s ms: %s, want %s", finishedAt, p.Status, want)
+			}
+		}
+	}
+}
