@@ -317,7 +317,7 @@ func (f *brokerFlags) run(cmd *cobra.Command, cfg step.Config, log *slog.Logger)
 		<-s.Ready()
 		fmt.Fprintln(cmd.OutOrStdout(), listeningLine(s))
 	}()
-	go tuneBrokerGC(cmd.Context())
+	go tuneBrokerGC(cmd.Context(), s.CountClients)
 	err = s.Run(cmd.Context())
 	var stopped *server.ExitError
 	switch {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// A connection's read buffer starts at minRead bytes and grows up to maxRead while
+	// A reader goroutine's buffer starts at minRead bytes and grows up to maxRead while
 	// reads fill it. Idle connections use little memory, and busy ones make few system
 	// calls.
 	minRead = 4 << 10
@@ -33,6 +33,9 @@ const (
 	// keepOut is the largest output buffer kept for the next batch.
 	keepOut = 64 << 10
 
+	// writerLinger is the time without output after which a writer goroutine ends, or up to twice that.
+	writerLinger = 250 * time.Millisecond
+
 	// hangUpGrace limits how long a closing connection may take to send its last bytes, and
 	// then how long the server keeps reading from the client. Closing with unread input
 	// would reset the connection, and the client might never see the error frame that
@@ -40,7 +43,11 @@ const (
 	hangUpGrace = time.Second
 )
 
-// conn is one client connection, served by a reader and a writer goroutine.
+// readBuffers holds the buffers of maxRead bytes that no reader goroutine uses.
+var readBuffers = sync.Pool{New: func() any { return new([maxRead]byte) }}
+
+// conn is one client connection. It has a reader and a writer goroutine only while the event loop
+// cannot do their work, because the garbage collector scans every goroutine's stack in each cycle.
 type conn struct {
 	id   step.ConnID
 	sock net.Conn
@@ -51,12 +58,16 @@ type conn struct {
 	held      atomic.Int64 // bytes received but not yet parsed
 	announced atomic.Int64 // declared size of the incomplete command
 
+	sentStream bool // a full read has ended the polling; it belongs to whoever reads
+
 	access   *connAccess // nil without access control
 	security *security
 	upgrade  atomic.Pointer[pendingUpgrade] // set by the event loop, and taken by the reader goroutine
 	layers   atomic.Pointer[layers]         // nil while the connection is plain TCP
 
-	writerGone chan struct{} // closed once the writer has exited
+	writerGone chan struct{} // closed once nothing more can be written
+	writerRuns atomic.Bool   // a writer goroutine exists, or none is needed any more
+	onGone     func()        // if not nil, it is called after gone is closed
 	consumed   chan struct{} // signalled each time the event loop has processed a block of input
 	gone       chan struct{} // closed once the reader has exited and the socket is closed
 	lifecycle  lifecycle
@@ -96,36 +107,84 @@ func (c *conn) post(ev step.Event) {
 	c.mail.Put(message{event: ev, conn: c})
 }
 
-// read passes input to the loop one block at a time, and waits until each block has been
-// processed. A client that sends too fast is slowed by TCP backpressure.
-func (c *conn) read() {
-	defer close(c.gone)
-	defer c.sock.Close()
-	defer c.input.end()
-	block := make([]byte, minRead)
-	for source, streaming := c.sock, false; ; {
-		if c.reserve(); !c.input.counts && !streaming {
-			poll.Lend(source, c.forwardPolled)
-			c.reserve()
-		}
-		n, err := source.Read(block)
-		if c.upgrade.Load() != nil {
-			if source, err = c.switchLayers(bytes.Clone(block[:n])); err == nil {
-				continue
-			}
-			n = 0
-		}
-		if c.input.recordRead(n) && n > 0 {
-			c.forward(block[:n])
-		}
-		if err != nil {
-			c.post(step.Event{Kind: step.EvClosed})
+// read starts reading a new connection. It may return before the connection has ended.
+func (c *conn) read() { c.readFrom(c.sock, false) }
+
+// readFrom passes input to the loop one block at a time, and waits until each block has been
+// processed. A client that sends too fast is slowed by TCP backpressure. It returns when the input
+// has ended, or the event loop polls the socket. If resumed is set, that has just stopped.
+func (c *conn) readFrom(source net.Conn, resumed bool) {
+	var block readBuffer
+	defer block.release()
+	if c.sentStream || c.held.Load() > smallInput {
+		block.grow()
+	}
+	c.sentStream = false
+	for streaming := resumed; ; {
+		c.reserve()
+		if polled := source; !c.input.counts && !streaming && poll.Leave(polled, c.forwardPolled, func() { c.readFrom(polled, true) }) {
 			return
 		}
-		streaming = n >= streamRead
-		if n == len(block) && n < maxRead {
-			block = make([]byte, 4*n)
+		data, err := block.read(source)
+		if c.upgrade.Load() != nil {
+			if source, err = c.switchLayers(bytes.Clone(data)); err == nil {
+				streaming = false
+				continue
+			}
+			data = nil
 		}
+		if c.input.recordRead(len(data)) && len(data) > 0 {
+			c.forward(data)
+		}
+		if err != nil {
+			c.endInput()
+			return
+		}
+		streaming = len(data) >= streamRead
+		if len(data) == minRead {
+			block.grow()
+		}
+	}
+}
+
+// readBuffer is the buffer of a reader goroutine. The zero value is ready to use.
+type readBuffer struct {
+	small []byte
+	large *[maxRead]byte // nil before grow
+}
+
+func (b *readBuffer) read(source net.Conn) ([]byte, error) {
+	if b.large != nil {
+		n, err := source.Read(b.large[:])
+		return b.large[:n], err
+	}
+	if b.small == nil {
+		b.small = make([]byte, minRead)
+	}
+	n, err := source.Read(b.small)
+	return b.small[:n], err
+}
+
+func (b *readBuffer) grow() {
+	if b.large == nil {
+		b.large = readBuffers.Get().(*[maxRead]byte)
+	}
+}
+
+func (b *readBuffer) release() {
+	if b.large != nil {
+		readBuffers.Put(b.large)
+	}
+}
+
+// endInput closes the connection after its input has ended.
+func (c *conn) endInput() {
+	c.post(step.Event{Kind: step.EvClosed})
+	c.input.end()
+	c.sock.Close()
+	close(c.gone)
+	if c.onGone != nil {
+		c.onGone()
 	}
 }
 
@@ -143,6 +202,7 @@ func (c *conn) reserve() { c.input.reserve(c.held.Load(), c.announced.Load()) }
 // the reader goroutine.
 func (c *conn) forwardPolled(data []byte) int {
 	if len(data) == poll.ReadSize {
+		c.sentStream = true
 		return 0
 	}
 	c.mail.Put(message{event: step.Event{Kind: step.EvData, Conn: c.id, Data: data}, conn: c, arrived: time.Now(), polled: true})
@@ -174,16 +234,31 @@ func (c *conn) Release() { c.consumed <- struct{}{} }
 // write is the writer goroutine. It sends the queued output in chunks of at most maxWrite
 // bytes, and reports each chunk to the event loop.
 func (c *conn) write() {
-	defer close(c.writerGone)
+	if idle := c.writeUntilIdle(); !idle {
+		close(c.writerGone)
+	}
+}
+
+// writeUntilIdle reports true if the next flush must start a new writer goroutine.
+func (c *conn) writeUntilIdle() (idle bool) {
+	linger := time.NewTicker(writerLinger)
+	defer linger.Stop()
 	var spare []byte
-	for {
+	for wrote := false; ; {
 		select {
 		case <-c.wake:
+			wrote = true
+		case <-linger.C:
+			if !wrote && c.retireWriter() {
+				return true
+			}
+			wrote = false
+			continue
 		case <-c.gone:
-			return
+			return false
 		case <-c.lifecycle.aborted:
 			c.sock.Close()
-			return
+			return false
 		}
 		out, since, last := c.take(spare)
 		if spare = out.tail; cap(spare) > keepOut {
@@ -196,16 +271,22 @@ func (c *conn) write() {
 			}
 			if err != nil {
 				c.sock.Close() // the reader goroutine then reports EvClosed
-				return
+				return false
 			}
 			datadir.Took(c.segments.reply, since)
 		}
 		c.markWritten()
 		if last {
 			c.hangUp()
-			return
+			return false
 		}
 	}
+}
+
+// retireWriter reports whether the writer goroutine may end. A flush may come at any moment.
+func (c *conn) retireWriter() bool {
+	c.writerRuns.Store(false)
+	return len(c.wake) == 0 || !c.writerRuns.CompareAndSwap(false, true)
 }
 
 // hangUp half-closes the connection after its last bytes were sent, and reports EvClosed to
@@ -267,11 +348,14 @@ func (c *conn) writeNow() (n int) {
 	return n
 }
 
-// flush wakes the writer goroutine to send the queued output.
+// flush wakes or starts the writer goroutine, which sends the queued output.
 func (c *conn) flush() {
 	select {
 	case c.wake <- struct{}{}:
 	default:
+	}
+	if c.writerRuns.CompareAndSwap(false, true) {
+		go c.write()
 	}
 }
 

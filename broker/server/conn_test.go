@@ -19,8 +19,6 @@ func TestOutputIsWholeAndInOrderThroughAFullSocket(t *testing.T) {
 	sock, far := socketPair(t)
 	mail := queue.New[message]()
 	c := newConn(1, sock, mail, newSegmentTimes(), lifecycle{}, newBudget(1))
-	over := make(chan struct{})
-	go func() { defer close(over); c.write() }()
 	var all []byte
 	told := 0
 	for word := uint32(0); len(all) < 16<<20; word++ {
@@ -40,7 +38,7 @@ func TestOutputIsWholeAndInOrderThroughAFullSocket(t *testing.T) {
 		t.Error("what arrived is not what was sent")
 	}
 	c.finish()
-	<-over
+	<-c.writerGone
 	for _, m := range mail.Take(nil) {
 		if m.event.Kind == step.EvSent {
 			told += m.event.N
@@ -100,6 +98,7 @@ func TestWriterGoroutinesServeTheConnectionsBeyondTheLimit(t *testing.T) {
 	sock, _ := socketPair(t)
 	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1))
 	l := &loop{toFlush: append(slices.Repeat([]*conn{{}}, maxInlineWrites), c)}
+	c.writerRuns.Store(true) // so that the output stays queued
 	c.send([]byte("abc"), false, time.Now())
 	l.flush(step.Time{})
 	if len(c.out.tail) != 3 || len(c.wake) != 1 {
@@ -115,5 +114,25 @@ func TestStreamsAreLeftToTheReaderGoroutine(t *testing.T) {
 	}
 	if n := c.forwardPolled(make([]byte, 200)); n != 200 || c.mail.Empty() {
 		t.Errorf("the event loop took %d bytes of 200", n)
+	}
+}
+
+// A flush may come at any moment of a writer goroutine's retirement.
+func TestOutputIsNeverLeftWithoutAWriter(t *testing.T) {
+	sock, far := socketPair(t)
+	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1))
+	c.writerRuns.Store(true) // this test is the writer
+	c.send([]byte("a"), false, time.Now())
+	c.flush()
+	if c.retireWriter() {
+		t.Fatal("the writer ends although it was woken")
+	}
+	<-c.wake
+	if !c.retireWriter() {
+		t.Fatal("a writer without work stays")
+	}
+	c.finish()
+	if got, err := io.ReadAll(far); string(got) != "a" {
+		t.Errorf("the next writer has sent %q, %v", got, err)
 	}
 }

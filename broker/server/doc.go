@@ -14,7 +14,7 @@
 // whole batch, so many frames for one connection share one write, and many publishes share
 // one sync. The loop never delays to collect a larger batch.
 //
-//	reader  ──EvData──▶ ┌──────┐ ──FxSend──▶ writer     two goroutines per connection
+//	reader  ──EvData──▶ ┌──────┐ ──FxSend──▶ writer     goroutines of a connection, while it needs them
 //	writer  ──EvSent──▶ │ loop │ ──FxSync──▶ disk       one goroutine, in the order issued
 //	disk   ─EvSynced──▶ │      │ ──FxRead──▶ reads      one goroutine, concurrent with writes
 //	HTTP  ─EvRequest──▶ │      │ ──FxReply─▶ HTTP

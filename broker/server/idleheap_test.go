@@ -32,6 +32,7 @@ func TestHeapOfAnIdleConnectionIsBounded(t *testing.T) {
 	publish := func(c *layered) {
 		c.send(withBody("PUB t", large))
 		c.want(nsq.OK)
+		c.send("NOP\n") // as after a heartbeat; it ends the stream
 	}
 	for _, test := range []struct {
 		name    string
@@ -41,8 +42,8 @@ func TestHeapOfAnIdleConnectionIsBounded(t *testing.T) {
 	}{
 		{"plain consumer", false, consume, 16},
 		{"TLS consumer", true, consume, 24},
-		{"plain producer", false, publish, 80}, // it keeps a read buffer of maxRead bytes
-		{"TLS producer", true, publish, 144},   // and package tls keeps its own
+		{"plain producer", false, publish, 16},
+		{"TLS producer", true, publish, 80}, // package tls keeps its buffer
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			b := startSecure(t, func(*Config) {})
@@ -51,11 +52,15 @@ func TestHeapOfAnIdleConnectionIsBounded(t *testing.T) {
 			if test.secure {
 				cfg = b.ca.ClientConfig()
 			}
+			goroutines := runtime.NumGoroutine()
 			var socks []net.Conn // without the clients' TLS buffers
 			for range count {
 				c := mustDialLayered(t, b.TCPAddr(), cfg, "")
 				test.use(c)
 				socks = append(socks, c.sock)
+			}
+			if b.engine.poller != nil {
+				pollUntil(t, "the idle connections have no goroutines", func() bool { return runtime.NumGoroutine() < goroutines+count/2 })
 			}
 			withConnections := liveHeap()
 			for _, sock := range socks {

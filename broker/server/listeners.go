@@ -33,7 +33,8 @@ type listeners struct {
 	input     *budget
 	refusals  access.RefusalLog
 	clients   atomic.Int64   // number of open client connections
-	conns     sync.WaitGroup // waits for the accept loop and the connection goroutines
+	open      sync.Map       // has a *conn as the key for each of them
+	conns     sync.WaitGroup // waits for the accept loop and the connections
 }
 
 func (s *listeners) listenAll() (err error) {
@@ -139,13 +140,34 @@ func (s *listeners) accept(ctx context.Context) {
 		c.post(step.Event{Kind: step.EvOpened, Text: sock.RemoteAddr().String()})
 		s.guardConn(c)
 		s.clients.Add(1)
-		s.conns.Go(func() {
-			s.cfg.Log.Debug("client connected", "remote", sock.RemoteAddr())
-			c.read()
-			s.cfg.Log.Debug("client disconnected", "remote", sock.RemoteAddr())
-			s.clients.Add(-1)
-			s.admission.release()
-		})
-		s.conns.Go(c.write)
+		s.conns.Add(1)
+		s.open.Store(c, nil)
+		select {
+		case <-s.engine.aborted: // closeConns may have missed it
+			c.sock.Close()
+		default:
+		}
+		s.cfg.Log.Debug("client connected", "remote", sock.RemoteAddr())
+		c.onGone = func() { s.forget(c) }
+		go c.read()
+	}
+}
+
+// CountClients returns the number of open TCP connections of clients.
+func (s *listeners) CountClients() int64 { return s.clients.Load() }
+
+// forget frees the place of a connection that has ended.
+func (s *listeners) forget(c *conn) {
+	s.cfg.Log.Debug("client disconnected", "remote", c.sock.RemoteAddr())
+	s.open.Delete(c)
+	s.clients.Add(-1)
+	s.admission.release()
+	s.conns.Done()
+}
+
+// closeConns closes all client connections without sending their output.
+func (s *listeners) closeConns() {
+	for c := range s.open.Range {
+		c.(*conn).sock.Close()
 	}
 }

@@ -87,7 +87,7 @@ func TestReplyEndsAtTheSocket(t *testing.T) {
 	c.send([]byte("a"), false, time.Now().Add(-2*time.Hour))
 	c.send([]byte("b"), false, time.Now())
 	c.finish()
-	c.write()
+	<-c.writerGone
 	if count, sum := observed(t, segments.reply); count != 1 || sum < 2*time.Hour {
 		t.Errorf("counted %d times, %v in all; want one write that waited two hours", count, sum)
 	}

@@ -185,6 +185,7 @@ func (s *Server) Run(ctx context.Context) error {
 		// not receive a refusal.
 		_ = s.http.Close()
 		close(s.aborted)
+		s.closeConns()
 		close(s.ended)
 		return s.asStartError(err)
 	}

@@ -22,16 +22,14 @@ type outputScript struct {
 	shared   []byte // the body of which the shared pieces are parts
 	want     []byte
 	reported int // bytes that the core was told are sent
-	over     chan struct{}
 }
 
 func startOutputScript(sock net.Conn, seed uint64) *outputScript {
 	s := &outputScript{
 		conn:   newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1)),
-		random: rand.New(rand.NewPCG(seed, 0)), over: make(chan struct{}),
+		random: rand.New(rand.NewPCG(seed, 0)),
 	}
 	s.shared = s.randomBytes(3 * maxWrite)
-	go func() { defer close(s.over); s.write() }()
 	return s
 }
 
@@ -66,7 +64,7 @@ func (s *outputScript) batch() {
 // sent waits for the writer goroutine to end, and returns the bytes that were reported as sent.
 func (s *outputScript) sent(t *testing.T) int {
 	t.Helper()
-	<-s.over
+	<-s.writerGone
 	s.mail.Put(message{}) // so that Take does not wait
 	for _, m := range s.mail.Take(nil) {
 		if m.event.Kind == step.EvSent {

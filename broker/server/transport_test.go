@@ -338,7 +338,6 @@ func upgradingConn(t *testing.T, upgrade nsq.Upgrade, plain []byte, timeout time
 	c := newConn(1, sock, queue.New[message](), newSegmentTimes(), lifecycle{}, newBudget(1))
 	c.security = &security{config: &tls.Config{}, handshakeTimeout: timeout, log: slog.New(slog.DiscardHandler)}
 	go c.read()
-	go c.write()
 	c.beginUpgrade(upgrade, plain, time.Now())
 	return c, far
 }

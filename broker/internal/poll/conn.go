@@ -16,7 +16,6 @@ type Conn struct {
 	sock          descriptor
 	local, remote net.Addr
 	poller        *Poller
-	returned      chan struct{} // receives a token when a loan ends
 
 	// These fields belong to the Poller during a loan, and otherwise to the reader.
 	unread  []byte // input that was read from the socket, but not consumed
@@ -24,6 +23,7 @@ type Conn struct {
 
 	// The remaining fields are guarded by poller.mu.
 	consume     func([]byte) (goOn bool) // not nil during a loan
+	returned    func()                   // called when the loan ends
 	hasDeadline bool
 	closed      bool
 }
@@ -36,23 +36,33 @@ type Conn struct {
 // returns how many bytes it has used; the loan ends if any are left. It must not block, and
 // must not call any method of a Conn.
 func Lend(sock net.Conn, consume func(data []byte) int) {
-	if c, ok := sock.(interface{ lend(func([]byte) int) }); ok {
-		c.lend(consume)
+	returned := make(chan struct{})
+	if tryLoan(sock, consume, func() { close(returned) }) {
+		<-returned
 	}
 }
 
-func (c *Conn) lend(consume func([]byte) int) {
-	c.loan(func(data []byte) bool {
+// Leave is like Lend, but does not wait, so that the caller's goroutine can end. It reports whether a
+// loan has begun. If so, resume runs on a new goroutine when the loan ends, and becomes the reader.
+func Leave(sock net.Conn, consume func(data []byte) int, resume func()) (lent bool) {
+	return tryLoan(sock, consume, func() { go resume() })
+}
+
+func tryLoan(sock net.Conn, consume func([]byte) int, returned func()) bool {
+	switch c := sock.(type) {
+	case *Conn:
+		return c.lend(consume, returned)
+	case *TLS:
+		return c.lend(consume, returned)
+	}
+	return false
+}
+
+func (c *Conn) lend(consume func([]byte) int, returned func()) bool {
+	return c.beginLoan(returned, func(data []byte) bool {
 		c.unread = append([]byte(nil), data[consume(data):]...)
 		return len(c.unread) == 0
 	})
-}
-
-// loan lasts until consume returns false, or the socket is recalled.
-func (c *Conn) loan(consume func([]byte) bool) {
-	if c.beginLoan(consume) {
-		<-c.returned
-	}
 }
 
 // Recall ends the current loan of sock, if it has one.
@@ -62,14 +72,15 @@ func Recall(sock net.Conn) {
 	}
 }
 
-func (c *Conn) beginLoan(consume func([]byte) bool) bool {
+// beginLoan starts a loan that lasts until consume returns false, or the socket is recalled.
+func (c *Conn) beginLoan(returned func(), consume func([]byte) bool) bool {
 	p := c.poller
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.loans == nil || c.closed || c.hasDeadline || len(c.unread) > 0 || c.failure != nil || p.set.add(c.sock.fd) != nil {
 		return false
 	}
-	p.loans[c.sock.fd], c.consume = c, consume
+	p.loans[c.sock.fd], c.consume, c.returned = c, consume, returned
 	return true
 }
 
@@ -79,7 +90,7 @@ func (c *Conn) endLoan() {
 		c.poller.set.remove(c.sock.fd)
 		delete(c.poller.loans, c.sock.fd)
 		c.consume = nil
-		c.returned <- struct{}{}
+		c.returned()
 	}
 }
 

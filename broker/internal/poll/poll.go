@@ -1,8 +1,8 @@
 // Package poll lets one goroutine, an event loop, wait for many sockets and read them itself.
 // That is cheaper than waking a goroutine for each socket, which then has to wake the loop.
 //
-// Each connection still has a reader goroutine. That goroutine lends the socket to the Poller
-// for as long as the input needs no special care, and takes over again for everything else:
+// Each connection still has a reader. It lends the socket to the Poller for as long as the input
+// needs no special care, and a goroutine takes over again for everything else:
 // errors, deadlines, backpressure and handshakes. A reader that never lends is just as correct, which
 // is how systems other than Linux work.
 package poll
@@ -207,7 +207,7 @@ func (p *Poller) Adopt(sock net.Conn) net.Conn {
 	if err != nil {
 		return sock
 	}
-	c := &Conn{sock: descriptor{handle: tcp}, local: tcp.LocalAddr(), remote: tcp.RemoteAddr(), poller: p, returned: make(chan struct{}, 1)}
+	c := &Conn{sock: descriptor{handle: tcp}, local: tcp.LocalAddr(), remote: tcp.RemoteAddr(), poller: p}
 	if raw.Control(func(fd uintptr) { c.sock.fd = int(fd) }) != nil {
 		return sock
 	}

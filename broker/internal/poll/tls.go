@@ -141,12 +141,12 @@ func (t *TLS) open(data []byte) (intact bool) {
 	}
 }
 
-func (t *TLS) lend(consume func([]byte) int) {
+func (t *TLS) lend(consume func([]byte) int, returned func()) bool {
 	c, pollable := t.Conn.(*Conn)
 	if !pollable || !t.open(nil) || len(t.unread) > 0 {
-		return
+		return false
 	}
-	c.loan(func(data []byte) bool {
+	return c.beginLoan(returned, func(data []byte) bool {
 		if len(data) == ReadSize { // the reader decrypts a stream, on another core
 			c.unread = bytes.Clone(data)
 			return false
