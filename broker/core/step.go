@@ -94,6 +94,7 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 	c.clients.FlushAll(now, fx)
 	c.relay.Flush()
 	c.peers.Flush(c.consensus.Begun(), fx)
+	c.WatchSpares()
 }
 
 func (c *Core) created(now step.Time, ev step.Event, fx *step.Effects) {

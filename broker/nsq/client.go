@@ -339,6 +339,10 @@ func (c *Client) TakeOutput() []byte {
 	return out
 }
 
+// UseOutput makes the client collect its output in buffer, up to the next TakeOutput. A caller that
+// passes what it took before saves an allocation for each write.
+func (c *Client) UseOutput(buffer []byte) { c.out = append(buffer[:0], c.out...) }
+
 // Unsent returns the number of bytes that wait for TakeOutput.
 func (c *Client) Unsent() int { return len(c.out) }
 

@@ -1,10 +1,14 @@
 package nsq
 
 import (
+	"bytes"
 	"encoding/hex"
 	"math"
+	"runtime"
 	"strings"
 	"testing"
+
+	"pestle/broker/internal/spare"
 
 	"pgregory.net/rapid"
 )
@@ -98,4 +102,35 @@ func TestInbox(t *testing.T) {
 			},
 		})
 	})
+}
+
+func TestLargeCommandsShareTheirBuffers(t *testing.T) {
+	spares := spare.Pool{OnPut: func(b []byte) { clear(b) }}
+	sessions := []*Session{NewSession(DefaultLimits(), "a:1"), NewSession(DefaultLimits(), "b:1")}
+	var commands [][]byte
+	for i, s := range sessions {
+		s.ShareBuffers(&spares)
+		s.Feed([]byte(Magic))
+		commands = append(commands, append([]byte("PUB t\n\x00\x08\x00\x00"), bytes.Repeat([]byte{byte(i + 1)}, 8<<16)...))
+	}
+	publishOnEach := func() {
+		for at := 0; at < len(commands[0]); at += keptCapacity {
+			for i, s := range sessions {
+				s.Feed(commands[i][at:min(at+keptCapacity, len(commands[i]))])
+				for c, more := s.Next(); more; c, more = s.Next() {
+					if !bytes.Equal(c.Bodies[0], commands[i][10:]) {
+						t.Fatalf("session %d has a wrong body", i)
+					}
+				}
+			}
+		}
+	}
+	publishOnEach()
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	publishOnEach()
+	runtime.ReadMemStats(&after)
+	if got := after.TotalAlloc - before.TotalAlloc; got > 3*keptCapacity {
+		t.Errorf("two commands of 512 KiB have allocated %d bytes", got)
+	}
 }

@@ -3,6 +3,8 @@ package nsq
 import (
 	"fmt"
 	"slices"
+
+	"pestle/broker/internal/spare"
 )
 
 // State is the protocol state of a connection. The values match those in NSQ's /stats.
@@ -96,9 +98,14 @@ func (s *Session) Feed(p []byte) {
 	case s.upgrading():
 		s.refuse(*inputBeforeUpgrade())
 	default:
+		s.in.expect(s.announced, len(p))
 		s.in.add(p)
 	}
 }
+
+// ShareBuffers lets the session take its large input buffers from spares, and return them. The bodies
+// of its commands are then valid only until its next Feed or Next.
+func (s *Session) ShareBuffers(spares *spare.Pool) { s.in.spares = spares }
 
 // Buffered returns the number of unparsed bytes: an incomplete command, or commands that
 // wait for an earlier SUB to be answered.
@@ -119,6 +126,7 @@ func (s *Session) Full() bool {
 // Next returns the next command. It returns false if no command is complete, a SUB is
 // unanswered, or the connection is closing. Call it again after Feed and after Subscribed.
 func (s *Session) Next() (Command, bool) {
+	s.in.release()
 	for !s.stopped && !s.Blocked() {
 		if !s.magicRead {
 			if !s.readMagic() {

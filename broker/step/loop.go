@@ -6,6 +6,7 @@ type Loop struct {
 	Config     Config
 	Now        Time // Time of the current step.
 	Deadlines  Deadlines
+	Spares     Spares
 	Recovered  bool   // Recovery is complete: the whole journal is durable and clients are served.
 	Ticks      uint64 // Number of Config.Tick intervals so far. It advances only if the node has peers.
 	Stopping   Phase

@@ -86,5 +86,9 @@ type Origins struct {
 
 // NewLoop returns the Loop of a node that is starting, with its counters at their origins.
 func NewLoop(cfg Config) *Loop {
-	return &Loop{Config: cfg, Ticks: cfg.Origins.Ticks, lastToken: cfg.Origins.Token}
+	l := &Loop{Config: cfg, Ticks: cfg.Origins.Ticks, lastToken: cfg.Origins.Token}
+	if cfg.PoisonBuffers {
+		l.Spares.OnPut = Poison
+	}
+	return l
 }

@@ -57,6 +57,7 @@ func (c *connections) Opened(now step.Time, ev step.Event) {
 		heard: now.Mono, connected: now.Wall,
 	}
 	cn.Client = cn
+	cn.session.ShareBuffers(&c.Spares.Pool)
 	cn.session.Offer(nsq.AllCapabilities)
 	cn.session.OfferWatch(c.clusterTag())
 	c.Conns[ev.Conn] = cn

@@ -100,7 +100,7 @@ func (p *Peers) SendData(to uint64, s Stream, size int, body func(dst []byte) []
 		p.sendOn(l, s.Kind, size, body)
 		return
 	}
-	l.waiting.Push(s.key(), &waitingItem{stream: s, size: size, body: body(make([]byte, 0, size))})
+	l.waiting.Push(s.key(), &waitingItem{stream: s, size: size, body: body(p.Spares.Take(size))})
 }
 
 // WouldWait reports whether a data item of the given size should go to SendDataLater, because the link to a node

@@ -69,10 +69,11 @@ func (p *Peers) sendNext(l *link) {
 		l.waiting.Charge(x.size * p.priceOf(l, x.stream))
 		l.waiting.Shift(lane)
 		p.sendOn(l, x.stream.Kind, x.size, x.appendTo)
+		p.Spares.Put(x.body)
 		return
 	}
 	if x.encode != nil {
-		x.body = x.encode(make([]byte, 0, x.size))
+		x.body = x.encode(p.Spares.Take(x.size))
 		x.encode = nil
 	}
 	if x.sent == 0 {
@@ -89,6 +90,7 @@ func (p *Peers) sendNext(l *link) {
 	x.sent += len(data)
 	if x.sent == len(x.body) {
 		l.waiting.Shift(lane)
+		p.Spares.Put(x.body)
 	}
 }
 
@@ -143,17 +145,17 @@ func (l *link) partialOf(stream Stream, id, size uint64) int {
 	if others >= maxPartialItems {
 		l.partial = slices.Delete(l.partial, oldest, oldest+1)
 	}
-	l.partial = append(l.partial, partialItem{stream: stream, id: id, size: size, body: make([]byte, 0, min(size, 8*minPiece))})
+	l.partial = append(l.partial, partialItem{stream: stream, id: id, size: size})
 	return len(l.partial) - 1
 }
 
 // ReadLinkItem handles a Piece, a Mark or a Receipt. If a piece completes an item, it returns the item's kind
-// and body. Otherwise the kind is 0.
+// and body, which the caller owns. Otherwise the kind is 0.
 func (p *Peers) ReadLinkItem(from uint64, kind byte, body []byte) (wholeKind byte, whole []byte, err error) {
 	l := p.linkTo(from)
 	d := codec.Decoder{In: body}
 	if kind == Piece {
-		return l.readPiece(&d, p.Ticks)
+		return p.readPiece(l, &d)
 	}
 	id := d.Fixed64()
 	if kind == Mark && d.Err == nil {
@@ -171,7 +173,7 @@ func (p *Peers) ReadLinkItem(from uint64, kind byte, body []byte) (wholeKind byt
 	return 0, nil, d.Err
 }
 
-func (l *link) readPiece(d *codec.Decoder, tick uint64) (kind byte, whole []byte, err error) {
+func (p *Peers) readPiece(l *link, d *codec.Decoder) (kind byte, whole []byte, err error) {
 	stream := Stream{Kind: d.Byte(), Group: d.Uint32()}
 	id, size, offset := d.Fixed64(), d.Uint(), d.Uint()
 	switch {
@@ -184,14 +186,29 @@ func (l *link) readPiece(d *codec.Decoder, tick uint64) (kind byte, whole []byte
 	}
 	i := l.partialOf(stream, id, size)
 	x := &l.partial[i]
+	p.makeRoom(x, len(d.In))
 	x.add(offset, d.In)
-	x.grewAt = tick
+	x.grewAt = p.Ticks
 	if uint64(len(x.body)) < size {
 		return 0, nil, nil
 	}
 	whole = x.body
 	l.partial = slices.Delete(l.partial, i, i+1)
 	return stream.Kind, whole, nil
+}
+
+// trustedGrowth limits the buffer of an unfinished item to this many times the bytes that have arrived.
+const trustedGrowth = 16
+
+// makeRoom gives an unfinished item room for more bytes and, if enough of it has arrived, for all the rest.
+func (p *Peers) makeRoom(x *partialItem, more int) {
+	need := min(len(x.body)+more, int(x.size))
+	if need <= cap(x.body) {
+		return
+	}
+	old := x.body
+	x.body = append(p.Spares.Take(min(int(x.size), trustedGrowth*need)), old...)
+	p.Spares.Put(old)
 }
 
 // isData reports whether items of a kind can form a Stream.

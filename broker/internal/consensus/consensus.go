@@ -39,8 +39,7 @@ type Consensus struct {
 	busiest      flow.Rate     // Highest rate at which one group applies the proposals of one node.
 	resumedAt    int64         // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.
 	awaitingFile []forward     // Forwarded proposals that wait for the next journal file, at most one per sender and group.
-	spares       spareBuffers
-	copies       []state.Copy // Scratch buffer for decoding fetched messages.
+	copies       []state.Copy  // Scratch buffer for decoding fetched messages.
 }
 
 // Above is the set of callbacks through which a Consensus notifies the layer above it.

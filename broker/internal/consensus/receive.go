@@ -57,6 +57,9 @@ func (c *Consensus) receiveLinkItem(now step.Time, from uint64, kind byte, body 
 	if wholeKind == 0 {
 		return err
 	}
+	if copiesWhatItKeeps(wholeKind) {
+		defer c.Spares.Put(whole)
+	}
 	return c.receiveItem(now, from, wholeKind, whole, fx)
 }
 

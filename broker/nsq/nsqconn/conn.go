@@ -123,18 +123,25 @@ func (c *Conn) writeLoop(heartbeat time.Duration) {
 	}
 }
 
+// outputBuffers holds the buffers of finished writes, so that an idle connection keeps none.
+var outputBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
 // SendNow is like Send, but returns only when these commands and those of Send are written, or the
 // write has failed. The argument may be nil.
 func (c *Conn) SendNow(commands func(*nsq.Client)) {
 	c.writing.Lock()
 	defer c.writing.Unlock()
+	buffer := outputBuffers.Get().(*[]byte)
+	defer outputBuffers.Put(buffer)
 	c.mu.Lock()
+	c.codec.UseOutput(*buffer)
 	if commands != nil {
 		commands(c.codec)
 	}
 	c.encodeBacklog()
 	out := c.codec.TakeOutput()
 	c.mu.Unlock()
+	*buffer = out
 	for len(out) > 0 && c.writeErr == nil {
 		n := min(len(out), writeSize)
 		_ = c.socket.SetWriteDeadline(time.Now().Add(ResponseTimeout)) // on a closed socket, the write fails too

@@ -21,6 +21,7 @@ var Pestle = Rings{
 	{Path: "pestle/broker/internal/client"},
 	{Path: "pestle/broker/internal/cluster"},
 	{Path: "pestle/broker/internal/codec"},
+	{Path: "pestle/broker/internal/spare"},
 	{Path: "pestle/broker/internal/consensus"},
 	{Path: "pestle/broker/core"},
 	{Path: "pestle/broker/internal/delivery"},
