@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -94,16 +95,23 @@ func describePulled(m step.PulledMessage) brokerapi.PulledMessage {
 	return out
 }
 
-// leaseFormat is the form of a receipt.
-const leaseFormat = "%x-%x-%x-%x"
-
+// formatLease returns a receipt: four hexadecimal numbers with hyphens between them.
 func formatLease(l step.LeaseID) string {
-	return fmt.Sprintf(leaseFormat, l.Node, l.Life, l.Serial, l.Position)
+	receipt := make([]byte, 0, 4*17)
+	for _, n := range [...]uint64{l.Node, l.Life, l.Serial, l.Position} {
+		receipt = append(strconv.AppendUint(receipt, n, 16), '-')
+	}
+	return string(receipt[:len(receipt)-1])
 }
 
 func parseLease(receipt string) (l step.LeaseID, valid bool) {
-	_, err := fmt.Sscanf(receipt, leaseFormat, &l.Node, &l.Life, &l.Serial, &l.Position)
-	return l, err == nil && formatLease(l) == receipt
+	rest := receipt
+	for _, n := range [...]*uint64{&l.Node, &l.Life, &l.Serial, &l.Position} {
+		var digits string
+		digits, rest, _ = strings.Cut(rest, "-")
+		*n, _ = strconv.ParseUint(digits, 16, 64) // an invalid number does not survive the comparison below
+	}
+	return l, formatLease(l) == receipt
 }
 
 // answer handles POST /channel/answer, which finishes, gives back or extends pulled messages.
@@ -112,7 +120,7 @@ func (s *httpAPI) answer(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if req.Answers, err = readList(s, r, s.parseAnswer); err != nil {
+	if req.Answers, err = readList(s, r, s.newAnswerParser().parse); err != nil {
 		return nil, err
 	}
 	reply, err := s.ask(r.Context(), req)
@@ -121,15 +129,34 @@ func (s *httpAPI) answer(r *http.Request) (any, error) {
 
 var actions = map[string]step.Action{"finish": step.Finish, "retry": step.Retry, "postpone": step.Postpone, "reject": step.Reject, "extend": step.Extend}
 
-// parseAnswer parses a brokerapi.Answer.
-func (s *httpAPI) parseAnswer(object []byte) (a step.LeaseAnswer, err error) {
-	var receipt, action string
-	var delay int64
-	given, err := keyvalue.Read(object,
-		keyvalue.String("receipt", &receipt, "the receipt of a pulled message", func(text string) (ok bool) { a.Lease, ok = parseLease(text); return ok }),
-		keyvalue.String("action", &action, "finish, retry, postpone, reject or extend", func(text string) (ok bool) { a.Action, ok = actions[text]; return ok }),
-		keyvalue.Duration("delay", &delay, 0, step.MaxDuration),
-		keyvalue.String("reason", &a.Reason, fmt.Sprintf("a string of at most %d bytes", nsq.MaxReason), func(text string) bool { return len(text) <= nsq.MaxReason }))
+// answerParser parses the brokerapi.Answer objects of one request. Building its fields costs more than
+// reading an object.
+type answerParser struct {
+	maxRequeueMS int64
+	fields       []keyvalue.Field
+
+	// The fields write to these.
+	answer          step.LeaseAnswer
+	receipt, action string
+	delay           int64
+}
+
+func (s *httpAPI) newAnswerParser() *answerParser {
+	p := &answerParser{maxRequeueMS: s.limits.MaxRequeueMS}
+	a := &p.answer
+	p.fields = []keyvalue.Field{
+		keyvalue.String("receipt", &p.receipt, "the receipt of a pulled message", func(text string) (ok bool) { a.Lease, ok = parseLease(text); return ok }),
+		keyvalue.String("action", &p.action, "finish, retry, postpone, reject or extend", func(text string) (ok bool) { a.Action, ok = actions[text]; return ok }),
+		keyvalue.Duration("delay", &p.delay, 0, step.MaxDuration),
+		keyvalue.String("reason", &a.Reason, fmt.Sprintf("a string of at most %d bytes", nsq.MaxReason), func(text string) bool { return len(text) <= nsq.MaxReason }),
+	}
+	return p
+}
+
+func (p *answerParser) parse(object []byte) (step.LeaseAnswer, error) {
+	*p = answerParser{maxRequeueMS: p.maxRequeueMS, fields: p.fields}
+	given, err := keyvalue.Read(object, p.fields...)
+	a, receipt, action, delay := p.answer, p.receipt, p.action, p.delay
 	a.DelayMS = ceilMS(delay)
 	switch delayed := slices.Contains(given, "delay"); {
 	case err != nil:
@@ -137,8 +164,8 @@ func (s *httpAPI) parseAnswer(object []byte) (a step.LeaseAnswer, err error) {
 		err = errors.New("an answer needs a receipt and an action")
 	case a.Action == step.Postpone && !delayed:
 		err = errors.New(`postpone needs a delay, such as "30s"`)
-	case a.Action == step.Retry && a.DelayMS > s.limits.MaxRequeueMS:
-		err = fmt.Errorf("the delay of a retry may be at most %s (--max-req-timeout); use postpone for a longer one", keyvalue.FormatDuration(step.Nanos(s.limits.MaxRequeueMS)))
+	case a.Action == step.Retry && a.DelayMS > p.maxRequeueMS:
+		err = fmt.Errorf("the delay of a retry may be at most %s (--max-req-timeout); use postpone for a longer one", keyvalue.FormatDuration(step.Nanos(p.maxRequeueMS)))
 	case a.Action != step.Postpone && a.Action != step.Retry && delayed:
 		err = fmt.Errorf("%s takes no delay", action)
 	case a.Action != step.Reject && a.Reason != "":

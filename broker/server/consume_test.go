@@ -192,7 +192,7 @@ func FuzzQueueRequests(f *testing.F) {
 	api := &httpAPI{limits: nsq.DefaultLimits()}
 	f.Fuzz(func(t *testing.T, in []byte) {
 		batch, batchErr := parseList(in, parseBatchMessage)
-		answers, answersErr := parseList(in, api.parseAnswer)
+		answers, answersErr := parseList(in, api.newAnswerParser().parse)
 		if (batchErr == nil || answersErr == nil) && (!json.Valid(in) || len(batch)+len(answers) == 0) {
 			t.Error("accepted what is not a list with items")
 		}
