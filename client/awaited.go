@@ -66,6 +66,12 @@ func (a *awaited) change(apply func()) {
 	}
 }
 
+func (a *awaited) hasUndecided() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.undecided > 0
+}
+
 // state returns a channel to wait for while publishes are pending, or else an unseen failure.
 func (a *awaited) state(withCallbacks bool) (changed <-chan struct{}, unseen error) {
 	a.mu.Lock()
@@ -108,9 +114,9 @@ var (
 // worker points to the publishes of the handler that a goroutine runs.
 type worker = atomic.Pointer[awaited]
 
-// becomeWorker lets the calling goroutine's publishes find its handler, until leave is called.
-func becomeWorker() (w *worker, leave func()) {
-	w, id := new(worker), goroutineID()
+// becomeWorker lets a goroutine's publishes find its handler, until leave is called.
+func becomeWorker(id string) (w *worker, leave func()) {
+	w = new(worker)
 	workers.Store(id, w)
 	workerCount.Add(1)
 	return w, func() {

@@ -84,6 +84,36 @@ func simulateHandler(t *testing.T, handle func(context.Context, *Client, *Delive
 	})
 }
 
+func TestTheNextHandlerStartsWhileAnAnswerWaits(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		publishing, proceed := w.accept(), make(chan struct{})
+		start(func() error {
+			return w.Channel("t", "c").Consume(w.Context(), func(ctx context.Context, _ *Delivery) error {
+				err := w.PublishAsync(ctx, Message{Topic: "t", Body: []byte("x")}, nil)
+				<-proceed
+				return err
+			}, Prefetch(3))
+		})
+		consuming := w.acceptSubscriber()
+		consuming.expect(nsq.CmdRdy)
+		for id := range uint64(3) {
+			consuming.deliver(id + 1)
+		}
+		first := publishing.expectPublish("x")
+		proceed <- struct{}{}
+		second := publishing.expectPublish("x")
+		consuming.expectNothing()
+		publishing.store(first)
+		consuming.expect(nsq.CmdFin)
+		publishing.expectNothing() // the second handler still runs
+		close(proceed)
+		publishing.store(second)
+		consuming.expect(nsq.CmdFin)
+		publishing.store(publishing.expectPublish("x"))
+		consuming.expect(nsq.CmdFin)
+	})
+}
+
 func TestAMissingOutputTurnsARejectionIntoARetry(t *testing.T) {
 	simulateHandler(t, func(ctx context.Context, c *Client, _ *Delivery) error {
 		_ = c.NewBatch().PublishAsync(ctx, Message{Topic: "t"}, nil) // it has no body

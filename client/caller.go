@@ -20,9 +20,8 @@ const (
 // Close has no context that could tell it who calls.
 type roles struct{ byGoroutine sync.Map }
 
-// assume gives the calling goroutine a role until the result is called.
-func (r *roles) assume(as role) (leave func()) {
-	id := goroutineID()
+// assume gives a goroutine a role until the result is called.
+func (r *roles) assume(id string, as role) (leave func()) {
 	r.byGoroutine.Store(id, as)
 	return func() { r.byGoroutine.Delete(id) }
 }

@@ -29,12 +29,13 @@ type consumer struct {
 	idle                  chan struct{} // closed when the last handler returns after that
 
 	sync.Mutex
-	credits map[*subscription]int64 // the latest RDY count of each open subscription
-	queue   []*Delivery             // those that wait for a handler, and some whose leases have ended
-	running map[*lease]context.CancelCauseFunc
-	busy    map[lane]bool
-	stuck   int // running handlers whose leases are lost
-	paused  bool
+	credits  map[*subscription]int64 // the latest RDY count of each open subscription
+	queue    []*Delivery             // those that wait for a handler, and some whose leases have ended
+	running  map[*lease]context.CancelCauseFunc
+	busy     map[lane]bool
+	stuck    int // running handlers whose leases are lost
+	returned int // running handlers that have returned, and whose answers wait for their publishes
+	paused   bool
 }
 
 // credit returns how many messages may be in flight from a cluster. The broker no longer counts
@@ -61,7 +62,7 @@ func (c *consumer) updateCredit() {
 
 // take returns the next delivery that may start, with the context for its handler, or nil.
 func (c *consumer) take() (context.Context, *Delivery) {
-	for len(c.running) < c.concurrency && c.wantsMessages() {
+	for len(c.running)-c.returned < c.concurrency && c.wantsMessages() {
 		i := slices.IndexFunc(c.queue, func(d *Delivery) bool { return !c.busy[d.lane] })
 		if i < 0 {
 			break
@@ -89,8 +90,9 @@ func (c *consumer) startHandlers() {
 
 // work handles deliveries for as long as one may start.
 func (c *consumer) work(ctx context.Context, d *Delivery) {
-	defer c.client.roles.assume(runsHandlers)()
-	running, leave := becomeWorker()
+	id := goroutineID()
+	defer c.client.roles.assume(id, runsHandlers)()
+	running, leave := becomeWorker(id)
 	defer leave()
 	defer func() {
 		if d == nil {
@@ -110,7 +112,9 @@ func (c *consumer) work(ctx context.Context, d *Delivery) {
 func (c *consumer) conclude(d *Delivery, result error) (context.Context, *Delivery) {
 	d.outputs.ended.Store(true)
 	d.outputs.awaited.close()
+	madeWay := false
 	if result == nil || errors.As(result, new(rejection)) { // after any other answer, the message comes again
+		madeWay = c.makeWay(d)
 		result = cmp.Or(d.awaitOutputs(true), result)
 	}
 	if c.ctx.Err() != nil {
@@ -119,6 +123,9 @@ func (c *consumer) conclude(d *Delivery, result error) (context.Context, *Delive
 	answerWith(d, result)
 	c.Lock()
 	defer c.Unlock()
+	if madeWay {
+		c.returned--
+	}
 	delete(c.running, d.lease)
 	delete(c.busy, d.lane)
 	if d.state == lost {
@@ -129,6 +136,19 @@ func (c *consumer) conclude(d *Delivery, result error) (context.Context, *Delive
 		close(c.idle)
 	}
 	return c.take()
+}
+
+// makeWay lets another handler start if the answer to d must wait for publishes, and reports whether it
+// must. Each message would otherwise cost a round trip and a sync. The lane of d stays busy.
+func (c *consumer) makeWay(d *Delivery) bool {
+	if !d.outputs.awaited.hasUndecided() {
+		return false
+	}
+	c.Lock()
+	defer c.Unlock()
+	c.returned++
+	c.startHandlers()
+	return true
 }
 
 func (c *consumer) setPaused(paused bool) {

@@ -70,7 +70,7 @@ func (pub *publisher) decide(p *publish, reason error) {
 }
 
 func (pub *publisher) runCallbacks(p *publish) {
-	defer pub.roles.assume(runsCallbacks)()
+	defer pub.roles.assume(goroutineID(), runsCallbacks)()
 	for p != nil {
 		if p.callback != nil {
 			p.callback(p.receipt, p.err)

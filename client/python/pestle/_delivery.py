@@ -145,13 +145,15 @@ class Delivery(wire.Message):
     async def _settle(self, raised: BaseException | None, interrupted: bool = False) -> bool:
         """Answer according to a handler's exception, and report whether that exception is dealt with."""
         lease = self._lease
-        lease.blocks[-1].note_return()
+        block = lease.blocks[-1]
+        block.note_return()
         while isinstance(raised, BaseExceptionGroup) and len(raised.exceptions) == 1:  # as from a TaskGroup
             raised = raised.exceptions[0]
         if raised is not None:
             lease.may_finish = False
         try:
-            if (raised is None or isinstance(raised, Reject)) and not await self._await_outputs():
+            leaves_channel = raised is None or isinstance(raised, Reject)
+            if leaves_channel and block.may_have_outputs() and not await self._await_outputs():
                 return raised is not None
             if raised is None:
                 if not self._may_have_given_up():

@@ -74,6 +74,14 @@ class Handling:
         last = _find_last_callback()
         return last is not None and last is not self._last_callback
 
+    def may_have_outputs(self) -> bool:
+        """Report whether its answer may have to wait. Most handlers publish nothing, and skip that work."""
+        return not self.outputs.is_empty or self.may_have_new_task()
+
+    def waits_only_for_publishes(self) -> bool:
+        """Report whether it has pending publishes, and no known task that still runs the application's code."""
+        return bool(self.outputs.pending) and not self.outputs.publishers
+
     async def let_tasks_run(self) -> None:
         """Yield until its tasks and callbacks have ended or wait, as for a publish."""
         ready = list_ready()

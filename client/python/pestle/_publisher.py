@@ -7,7 +7,7 @@ import hashlib
 from collections import deque
 from collections.abc import Callable, Generator, Iterable, Mapping
 from dataclasses import dataclass
-from functools import partial
+from functools import lru_cache, partial
 from typing import Any, Literal
 
 from . import _trace as trace
@@ -15,9 +15,10 @@ from . import _wire as wire
 from ._buffer import Buffer, Share
 from ._busy import BUSY, time_for_retry
 from ._connection import DENIALS, Connection
+from ._deadlines import Deadlines
 from ._errors import Error, NotStored, OutcomeUnknown, log, look_up
 from ._failures import Failures, Submit
-from ._handling import find_child_task, list_outputs, note_refusal
+from ._handling import current, find_child_task, list_outputs, note_refusal
 from ._link import Link, backoff, explain
 from ._options import PublishOptions, check_range
 from ._outputs import Output
@@ -79,6 +80,8 @@ def _create_outcome(
     loop: asyncio.AbstractEventLoop, is_submit: bool, tally: Tally | None
 ) -> tuple[_Outcome, Output | None]:
     """Return the future of a new publish, and its record if the answer to a delivery must wait for it."""
+    if not tally and not current.get():
+        return _Outcome(loop=loop), None
     task = find_child_task()
     owners = tally.list_owners() if tally else list_outputs() if is_submit or task else []
     if not owners:
@@ -134,6 +137,11 @@ def _fail_output(publish: Publish, output: Output, error: Error) -> None:
     output.decide(error, publish.outcome, find_child_task() if is_cancelled else None)
 
 
+@lru_cache(maxsize=1024)
+def _encode_plain(topic: str, size: int) -> tuple[bytes, int]:
+    return wire.encode_publish(topic, size, {})
+
+
 class Publisher:
     def __init__(self, shared: Shared) -> None:
         self._shared, self._config, self._stats = shared, shared.config, shared.stats
@@ -142,7 +150,10 @@ class Publisher:
         self._links = list(self._clusters.values())
         self._next_link = 0
         self._buffer: Buffer[Publish] = Buffer(shared)
-        self._undecided: dict[Publish, asyncio.TimerHandle] = {}  # each with the timer of its deadline
+        self._undecided: dict[Publish, float] = {}  # each with its deadline
+        self._deadlines: Deadlines[Publish] = Deadlines(
+            self._config.timeout, partial(self._give_up, reason="timed out")
+        )
         self._offline: dict[Publish, None] = {}  # in order
         self._queues: dict[tuple[str, str], deque[Publish]] = {}  # only the first of each key is sent
         self._failures = Failures(shared)
@@ -196,7 +207,7 @@ class Publisher:
         if tally:
             tally.pending.add(publish.outcome)
         publish.outcome.on_cancel = partial(self._give_up, publish, "cancelled")
-        self._undecided[publish] = loop.call_later(timeout or self._config.timeout, self._give_up, publish, "timed out")
+        self._undecided[publish] = self._deadlines.add(loop, publish, timeout)
         if not self._watch or self._watch.done():
             self._watch = loop.create_task(self._wait_for_cancellation())
             self._watch.add_done_callback(lambda _: self.warn_of_exit())
@@ -209,7 +220,8 @@ class Publisher:
     def _encode(
         self, topic: str, size: int, headers: Mapping[str, str], options: PublishOptions
     ) -> list[tuple[bytes, int]]:
-        heads = [wire.encode_publish(topic, size, headers, **options)]
+        is_plain = not headers and not options and type(topic) is str
+        heads = [_encode_plain(topic, size) if is_plain else wire.encode_publish(topic, size, headers, **options)]
         if inherited := trace.inherit(headers, self._config.inject):
             with contextlib.suppress(ValueError, TypeError):  # A trace is not worth a failure.
                 heads.insert(0, wire.encode_publish(topic, size, {**inherited, **headers}, **options))
@@ -266,7 +278,7 @@ class Publisher:
 
     def _send_on(self, publish: Publish, link: Link[Connection], connection: Connection) -> None:
         now, limit = connection.loop.time(), connection.limits["max_msg_size"]
-        if publish.needs and not publish.maybe_stored and self._undecided[publish].when() - now < publish.needs:
+        if publish.needs and not publish.maybe_stored and self._undecided[publish] - now < publish.needs:
             publish.stage = "backing off"
             self._give_up(publish, "timed out, because too little time is left for another attempt")
             return
@@ -341,12 +353,13 @@ class Publisher:
 
     def _decide(self, publish: Publish) -> bool:
         """Report whether a publish has no outcome yet. If so, the caller must give it one."""
-        if timer := self._undecided.pop(publish, None):
-            timer.cancel()
-            publish.body, publish.outcome.on_cancel = b"", None
-            if publish.tally:
-                publish.tally.pending.remove(publish.outcome)
-        return timer is not None
+        if self._undecided.pop(publish, None) is None:
+            return False
+        self._deadlines.remove(publish)
+        publish.body, publish.outcome.on_cancel = b"", None
+        if publish.tally:
+            publish.tally.pending.remove(publish.outcome)
+        return True
 
     def _fail(self, publish: Publish, cause: Error) -> None:
         if self._decide(publish):
@@ -447,6 +460,7 @@ class Publisher:
         for link in self._links:
             if connection := link.stop():
                 connection.abort()
+        self._deadlines.stop()
         if self._watch:
             self._watch.cancel()
 

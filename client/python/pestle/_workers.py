@@ -49,6 +49,7 @@ class Workers:
         self._owner, self._context = _current_task(), contextvars.copy_context()
         self._earlier_cancellations = self._owner.cancelling()
         self._running: dict[Lease, asyncio.Task[None]] = {}
+        self._leaving: set[asyncio.Task[None]] = set()  # workers that end once their delivery is answered
         self._stuck: dict[Lease, asyncio.TimerHandle] = {}  # each with the timer that cancels its handler
         self._ended: asyncio.Queue[asyncio.Task[None]] = asyncio.Queue()
 
@@ -59,11 +60,12 @@ class Workers:
             while not self._subscription._closing:
                 self._start_worker()
                 self._tasks.discard(ended := await self._ended.get())
+                self._leaving.discard(ended)
                 if not ended.cancelled():
                     ended.result()
 
     def _start_worker(self) -> None:
-        if len(self._tasks) < self._subscription._concurrency:
+        if len(self._tasks) - len(self._leaving) < self._subscription._concurrency:
             self._tasks.add(task := asyncio.create_task(self._work(), context=self._context.copy()))
             task.add_done_callback(self._note_end)
 
@@ -95,7 +97,7 @@ class Workers:
                 if lease in self._stuck:
                     self._stuck.pop(lease).cancel()
                     self._count_stuck()
-            if task.cancelling() or self._is_cancelled():
+            if task.cancelling() or self._is_cancelled() or task in self._leaving:
                 subscription._update()  # Another worker may wait for the lane.
                 return
             del delivery  # An idle worker must not keep a large body.
@@ -117,12 +119,20 @@ class Workers:
                 raise
             raised = error
         delivery._leave()
+        if raised is None and delivery._lease.blocks[-1].waits_only_for_publishes():
+            self._make_way()
         interrupted = isinstance(raised, asyncio.CancelledError) and (self._is_cancelled() or delivery.lost)
         if await delivery._settle(raised, interrupted or not is_async) or raised is None or interrupted:
             return
         if not is_async:
             raise raised
         log.error("the handler failed at attempt %d of message %s", delivery.attempts, delivery.id, exc_info=raised)
+
+    def _make_way(self) -> None:
+        """Let another worker replace the caller. Each message would otherwise cost a round trip and a sync."""
+        if self._subscription._prefetch > self._subscription._concurrency:
+            self._leaving.add(_current_task())
+            self._start_worker()
 
     def _note_loss(self, lease: Lease) -> None:
         # A cancellation can interrupt a write, so the handler keeps the time that its lease could have had.

@@ -242,6 +242,22 @@ class OutputTest(ModelTest):
         for case in ((0, 0, 0), (1, 4.9, 6), (1000, 4.9, 6)):
             self.check(partial(test, *case), case, only_asyncio=True)
 
+    def test_the_next_handler_starts_while_an_answer_waits(self) -> None:
+        async def test(api: Api, model: Model, client: Any) -> None:
+            starts: list[float] = []
+
+            async def handle(_: object) -> None:
+                starts.append(api.clock.now)
+                await call(client.submit, "full", "x", timeout=5)
+                await api.sleep(1)
+
+            api.consume(client, handle, prefetch=2)
+            await until(lambda: len(starts) > 1)
+            self.assertAlmostEqual(starts[1] - starts[0], 1, delta=0.5)
+            self.assertEqual(client.stats().finished, 0)
+
+        self.check(test)
+
     def test_false_is_a_retry(self) -> None:
         async def returns_false(*_: object) -> bool:
             return False
