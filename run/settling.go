@@ -7,6 +7,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/run/internal/brokers/messages"
 )
 
 // This file closes an episode: the run waits until every channel has delivered the acknowledged messages
@@ -89,13 +90,17 @@ func (m *Machine) describeSettling() string {
 // countMissing returns the number of deliveries that the wait still needs.
 func (m *Machine) countMissing() (missing int64) {
 	e := &m.episodes.current
-	due := e.settling.began
+	began := e.settling.began
+	debt := messages.Debt{Acked: began, Calm: e.settling.calm, Delays: began, Leases: began}
 	if e.SettlesDelays() {
-		due += delaysWithin
+		debt.Delays += delaysWithin
+	}
+	if m.plan.SettlesLeases(e.Episode) {
+		debt.Leases = never
 	}
 	for _, channel := range m.plan.SettledChannels() {
 		if len(m.consumersOf(channel)) > 0 {
-			missing += m.episodes.messages.Missing(channel, e.settling.calm, e.settling.began, due)
+			missing += m.episodes.messages.Missing(channel, debt)
 		}
 	}
 	return missing

@@ -26,7 +26,7 @@ func TestMinimalScenario(t *testing.T) {
 			t.Errorf("%s: %d consumers, %d quiet windows, %d faults in %v", k.Name, len(p.Workload.Consumers), len(p.Phases.Quiet), len(p.Faults), s.Worlds)
 		}
 	}
-	if s, err := Parse("own.yaml", []byte("name: own\nworkload: {topic: t}\nphases: {chaos: 40s}\n"), nil); err != nil || len(expand(t, s, 1).Workload.Consumers) != 6 {
+	if s, err := Parse("own.yaml", []byte("name: own\nworkload: {topic: t}\nphases: {chaos: 40s}\n"), nil); err != nil || len(expand(t, s, 1).Workload.Consumers) != 7 {
 		t.Errorf("a scenario with a part of a workload and of phases: %v", err)
 	}
 	own := "name: own\nfaults: [{kind: stop, target: broker, for: 1s}]\n"

@@ -29,7 +29,7 @@ type Episode struct {
 // has keys of the same names.
 type EpisodeDetails struct {
 	Broker   int    `json:"broker,omitempty"`    // The number of the victim "one".
-	Long     bool   `json:"long,omitempty"`      // Whether the partition, or else the outage, lasts beyond the recovery bound; for a stall, beyond the lease.
+	Long     bool   `json:"long,omitempty"`      // Whether the partition, or else the outage, lasts beyond the recovery bound; for a stall or a single broker, beyond the lease.
 	Error    string `json:"error,omitempty"`     // How writes or reads fail: short-writes, one-short-write, full-disk, all-reads or some-reads.
 	AllFiles bool   `json:"all_files,omitempty"` // Whether writes or syncs fail in every file, and not only in those that hold messages.
 	Model    string `json:"model,omitempty"`     // The model of the first power loss.

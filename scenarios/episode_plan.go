@@ -24,6 +24,9 @@ const (
 	// episodes that no hazard needs.
 	furtherEpisodesFor = 16 * second
 	fewestFurther      = 2
+
+	// The delays that "faults: hazards" gives to messages. The shortest still has time left at a slow blow.
+	shortestDelay, longestDelay = 3 * second, 4 * second
 )
 
 func episodeKeys() []form.Key {
@@ -178,8 +181,23 @@ func (s Scenario) addHandover(w *stepWriter, p *Plan) {
 	}
 	p.Faults = appendFaults(p.Faults, w.faults)
 	if s.hasHazardFaults() {
-		s.addQuietWindow(&p.Phases)
+		s.addClosingWindow(p)
 	}
+}
+
+// addClosingWindow adds the quiet window that follows the episodes. The brokers serve by then, so it need
+// not outlast the recovery bound, and only has to show steady progress.
+func (s Scenario) addClosingWindow(p *Plan) {
+	const shortest, sends = 10 * second, 20
+	before := len(p.Phases.Quiet)
+	s.addQuietWindow(&p.Phases)
+	if len(p.Phases.Quiet) == before || p.Phases.Silence > 0 {
+		return
+	}
+	slowest := slices.MaxFunc(p.Workload.Producers, func(a, b Producer) int { return cmp.Compare(a.Interval, b.Interval) })
+	window := &p.Phases.Quiet[before]
+	window.To = min(window.To, window.From+max(shortest, sends*slowest.Interval))
+	p.Phases.Chaos = window.To
 }
 
 // channelFor returns the named channel if the workload has it, and otherwise the one that has the
@@ -195,7 +213,7 @@ func (w Workload) channelFor(name string, choose func([]string, func(a, b string
 // delayMessages makes a workload of "faults: hazards" defer some messages and requeue some with a delay,
 // as far as the system and its client can. The drain must have time for that.
 func (s Scenario) delayMessages(p *Plan) {
-	const sharePermille, shortest, longest = 100, 3 * second, 4 * second
+	const sharePermille = 100
 	// Only a system file says what a client program can do.
 	mayLackDelays := s.most.Client == target.ByCommand && s.Target.Description == nil
 	losesDelayed := s.Target.WhyFragile(target.FragileKill) != "" || s.Target.WhyFragile(target.FragileDelay) != ""
@@ -207,13 +225,13 @@ func (s Scenario) delayMessages(p *Plan) {
 	defers := s.supports(target.Defer) && !s.hasKey("workload.defer")
 	for i := range delayed.Producers {
 		if x := &delayed.Producers[i]; defers && x.DeferPermille == 0 {
-			x.DeferPermille, x.DeferMin, x.DeferMax = sharePermille, shortest, longest
+			x.DeferPermille, x.DeferMin, x.DeferMax = sharePermille, shortestDelay, longestDelay
 		}
 	}
 	requeues := s.supports(target.Requeue, target.RequeueDelay) && (s.most.Client == "" || s.most.Client == target.ByCommand)
 	for i := range delayed.Consumers {
 		if c := &delayed.Consumers[i]; requeues && c.Channel == heldChannel && c.RequeuePermille == 0 {
-			c.RequeuePermille, c.RequeueDelay = sharePermille, shortest
+			c.RequeuePermille, c.RequeueDelay = sharePermille, shortestDelay
 		}
 	}
 	if delayed.longestSend()+delayed.maxMessageDelay() <= p.Phases.DrainWithin {

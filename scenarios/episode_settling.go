@@ -76,3 +76,10 @@ func (e Episode) HasOnlyDiskErrors() bool { return e.Blow == NoBlow && e.hasDisk
 
 // KeepsConsumers reports whether the consumers of all channels take part in the episode, and none is killed.
 func (e Episode) KeepsConsumers() bool { return e.Blow == NoBlow || e.breaksConnections() }
+
+// SettlesLeases reports whether the run also waits for the deliveries whose lease is still running after
+// the episode. Without leases, a broker owes those as soon as their consumer is gone.
+func (p Plan) SettlesLeases(e Episode) bool {
+	_, leaseless := p.Target.Refuses("", target.Lease)
+	return leaseless || e.Queue == faults.Held || e.Blow == NoBlow
+}

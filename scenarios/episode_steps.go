@@ -368,6 +368,8 @@ func (w *stepWriter) strike(victims []string) {
 	f := w.blow()
 	failsOver := w.Victim == victimLeader && w.Impairment == "" && w.Moment == ""
 	switch {
+	case w.Details.Long && w.Impairment == "" && !clustered(w.space.target): // no other broker has to serve meanwhile
+		f.For = min(max(w.plan.Workload.MsgTimeout, longestDelay), longestIsolation) + second
 	case w.Details.Long && w.Impairment == "":
 		f.For = w.plan.Phases.Recovery + 2*second + slowestStart
 	case failsOver:

@@ -32,12 +32,20 @@ func (l *Ledger) Acks() int64 { return l.acks }
 // Bytes returns the sum of the sizes of all sends.
 func (l *Ledger) Bytes() int64 { return l.bytes }
 
-// Missing returns the number of messages that were acknowledged by the time acked and are due by the
-// time due, and that a channel has neither finished nor delivered since the time calm.
-func (l *Ledger) Missing(channel string, calm, acked, due int64) int64 {
+// Debt says which messages a channel owes. Its fields are times.
+type Debt struct {
+	Acked  int64 // the messages were acknowledged by then
+	Calm   int64 // a delivery since then settles one
+	Delays int64 // a message that is delayed, or ignored on purpose, must be due by then
+	Leases int64 // any other delivery's lease must end by then
+}
+
+// Missing returns the number of messages that a channel owes, and has not finished.
+func (l *Ledger) Missing(channel string, debt Debt) int64 {
 	return l.countOn(channel, func(m *message, d delivery) bool {
-		isDue := max(m.dueAt, d.dueAt, d.expiresAt) <= due
-		return m.ackedAt > l.excusedUntil && m.ackedAt <= acked && isDue && d.deliveredAt < calm
+		isLeased := d.deliveredAt != 0 && d.dueAt == 0 && d.deliveredAt+l.lease > debt.Leases
+		isDue := max(m.dueAt, d.dueAt, d.expiresAt) <= debt.Delays && !isLeased
+		return m.ackedAt > l.excusedUntil && m.ackedAt <= debt.Acked && isDue && d.deliveredAt < debt.Calm
 	})
 }
 
