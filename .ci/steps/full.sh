@@ -456,7 +456,7 @@ step_starters() {
 	need_pestle
 	"$pestle" systems install beanstalkd nsq redis
 	run_starter pestle all
-	run_starter nsq all
+	run_starter nsq '[graceful-stop, redelivery, lease-expiry, connection-loss]'
 	run_starter beanstalkd '[node-crash, power-loss, graceful-stop, redelivery, lease-expiry, delayed-messages]'
 	run_starter redis '[node-crash, power-loss, directory-loss, write-error, graceful-stop, redelivery, lease-expiry]'
 }

@@ -77,3 +77,24 @@ func rabbitMQDiskBugs() []signature {
 		},
 	}}
 }
+
+func failedReadBugs() []signature {
+	const undelivered = lost + "drain/backlog-not-drained"
+	failedRead := []step{{kinds: "disk-read-error"}}
+	wasStored := func(s sighting) bool { return s.ackedBetween(0, s.last().To) }
+	return []signature{{
+		Bug: natsUnreadableKey, system: "nats", trigger: failedRead, causes: undelivered,
+		evidence: func(s sighting) bool { return s.Target.Encrypts() && wasStored(s) },
+	}, {
+		Bug: natsUnreadableConsumer, system: "nats", trigger: failedRead, causes: lost,
+		evidence: func(s sighting) bool {
+			return s.Target.Settings["retention"] == "interest" && s.ackedBetween(s.last().From, s.last().To+minute)
+		},
+	}, {
+		Bug: nsqUnreadableFile, system: "nsq", trigger: failedRead, causes: undelivered, evidence: logged("saving bad file"),
+	}, {
+		Bug: nsqUnreadableMetadata, system: "nsq", trigger: failedRead, causes: undelivered, evidence: logged("failed to retrieveMetaData"),
+	}, {
+		Bug: beanstalkdUnreadableBinlog, system: "beanstalkd", trigger: failedRead, causes: undelivered + finishLost, evidence: wasStored,
+	}}
+}

@@ -18,30 +18,33 @@ func (s signature) admitsTrial(name string) bool {
 	return err == nil && slices.ContainsFunc(strings.Split(s.trials, ","), trial.Extends)
 }
 
+const nsqSection, diskQueueIssues = "nsq-130-failed-reads-and-early-kills", "https://github.com/nsqio/go-diskqueue/issues/"
 const beanstalkdSection, beanstalkdIssues = "beanstalkd-112-failed-calls-and-kills", "https://github.com/beanstalkd/beanstalkd/issues/"
 
 // These bugs also show outside a sweep.
 var (
-	rabbitMQ16422        = Bug{"rabbitmq-16422", "a node whose metadata store is down deletes the messages of its classic queues", "https://github.com/rabbitmq/rabbitmq-server/pull/16422", "rabbitmq-425-a-full-disk-deletes-the-classic-queues-messages"}
-	rabbitMQFeatureFlags = Bug{"rabbitmq-empty-feature-flags", "a power loss leaves the file of feature flags empty, which prevents the start", "", "rabbitmq-3108-a-node-cannot-start-after-a-power-loss"}
-	beanstalkdTornJob    = Bug{"beanstalkd-torn-job", "a kill or a failed write after a job's header leaves a damaged job", "", beanstalkdSection}
-	beanstalkd536        = Bug{"beanstalkd-536", "one failed write turns the binlog off", beanstalkdIssues + "536", beanstalkdSection}
-	beanstalkd477        = Bug{"beanstalkd-477", "a failed sync is ignored", beanstalkdIssues + "477", beanstalkdSection}
+	natsUnreadableKey          = Bug{"nats-unreadable-key", "a key file that cannot be read once is replaced, which destroys its block", "", "nats-2154-an-unreadable-key-file-destroys-its-block"}
+	natsUnreadableConsumer     = Bug{"nats-unreadable-consumer", "a stream with interest retention drops new messages if its consumer cannot be read at the start", "", "nats-2154-an-unreadable-consumer-makes-its-stream-drop-messages"}
+	nsqUnreadableFile          = Bug{"nsq-unreadable-file", "a file that cannot be read once is set aside", diskQueueIssues + "1", nsqSection}
+	nsqUnreadableMetadata      = Bug{"nsq-unreadable-metadata", "a queue starts again if its metadata cannot be read once", "", nsqSection}
+	beanstalkdUnreadableBinlog = Bug{"beanstalkd-unreadable-binlog", "the server starts without the jobs that it could not read", "", beanstalkdSection}
+	rabbitMQ16422              = Bug{"rabbitmq-16422", "a node whose metadata store is down deletes the messages of its classic queues", "https://github.com/rabbitmq/rabbitmq-server/pull/16422", "rabbitmq-425-a-full-disk-deletes-the-classic-queues-messages"}
+	rabbitMQFeatureFlags       = Bug{"rabbitmq-empty-feature-flags", "a power loss leaves the file of feature flags empty, which prevents the start", "", "rabbitmq-3108-a-node-cannot-start-after-a-power-loss"}
+	beanstalkdTornJob          = Bug{"beanstalkd-torn-job", "a kill or a failed write after a job's header leaves a damaged job", "", beanstalkdSection}
+	beanstalkd536              = Bug{"beanstalkd-536", "one failed write turns the binlog off", beanstalkdIssues + "536", beanstalkdSection}
+	beanstalkd477              = Bug{"beanstalkd-477", "a failed sync is ignored", beanstalkdIssues + "477", beanstalkdSection}
 )
 
 func fileBugs() []signature {
 	const undelivered = lost + "drain/backlog-not-drained"
-	const nsqSection, diskQueueIssues = "nsq-130-failed-reads-and-early-kills", "https://github.com/nsqio/go-diskqueue/issues/"
 	logs := func(text string) func(sighting) bool {
 		return func(s sighting) bool { return s.loggedBy(text) > 0 }
 	}
 	silent := func(sighting) bool { return true } // the broker logs nothing about these
 	return []signature{{
-		Bug:    Bug{"nats-unreadable-key", "a key file that cannot be read once is replaced, which destroys its block", "", "nats-2154-an-unreadable-key-file-destroys-its-block"},
-		system: "nats", trials: "file-error open|read */msgs/*.key", causes: undelivered, evidence: silent,
+		Bug: natsUnreadableKey, system: "nats", trials: "file-error open|read */msgs/*.key", causes: undelivered, evidence: silent,
 	}, {
-		Bug:    Bug{"nats-unreadable-consumer", "a stream with interest retention drops new messages if its consumer cannot be read at the start", "", "nats-2154-an-unreadable-consumer-makes-its-stream-drop-messages"},
-		system: "nats", trials: "file-error open|read */obs|*/obs/* restart-1|recover-1", causes: lost, evidence: func(s sighting) bool {
+		Bug: natsUnreadableConsumer, system: "nats", trials: "file-error open|read */obs|*/obs/* restart-1|recover-1", causes: lost, evidence: func(s sighting) bool {
 			return s.Target.Settings["retention"] == "interest"
 		},
 	}, {
@@ -61,13 +64,11 @@ func fileBugs() []signature {
 	}, {
 		Bug: rabbitMQFeatureFlags, system: "rabbitmq", trials: "power-loss", causes: "comes-back/broker-does-not-start", evidence: logs("try_to_read_enabled_feature_flags_list"),
 	}, {
-		Bug:    Bug{"nsq-unreadable-file", "a file that cannot be read once is set aside", diskQueueIssues + "1", nsqSection},
-		system: "nsq", trials: "file-error open|read *.dat", causes: undelivered, evidence: func(s sighting) bool {
+		Bug: nsqUnreadableFile, system: "nsq", trials: "file-error open|read *.dat", causes: undelivered, evidence: func(s sighting) bool {
 			return s.loggedBy("saving bad file") > 0 && !strings.Contains(s.Trial, ".meta.")
 		},
 	}, {
-		Bug:    Bug{"nsq-unreadable-metadata", "a queue starts again if its metadata cannot be read once", "", nsqSection},
-		system: "nsq", trials: "file-error open|read *.meta.dat", causes: undelivered, evidence: logs("failed to retrieveMetaData"),
+		Bug: nsqUnreadableMetadata, system: "nsq", trials: "file-error open|read *.meta.dat", causes: undelivered, evidence: logs("failed to retrieveMetaData"),
 	}, {
 		Bug:    Bug{"nsq-first-message", "a kill or a full disk before a topic's first metadata file loses its first message", "", nsqSection},
 		system: "nsq", trials: "kill|disk-full * *.diskqueue.* publish-1|publish-3|publish-5|publish-6 1", causes: lost, evidence: silent,
@@ -81,7 +82,6 @@ func fileBugs() []signature {
 	}, {
 		Bug: beanstalkd477, system: "beanstalkd", trials: "fsync-error", causes: lost, evidence: logs("fsync"),
 	}, {
-		Bug:    Bug{"beanstalkd-unreadable-binlog", "the server starts without the jobs that it could not read", "", beanstalkdSection},
-		system: "beanstalkd", trials: "file-error open|read .|binlog.* restart-1|recover-1", causes: undelivered, evidence: silent,
+		Bug: beanstalkdUnreadableBinlog, system: "beanstalkd", trials: "file-error open|read .|binlog.* restart-1|recover-1", causes: undelivered, evidence: silent,
 	}}
 }

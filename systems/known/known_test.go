@@ -30,6 +30,7 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 		{"redis-failed-sync", "fsync-error power-loss", "comes-back/broker-exited", "Bad file format"},
 		{"redis-torn-write", "power-loss", "comes-back/broker-exited", "Bad file format"},
 		{"beanstalkd-536", "disk-write-short kill", "no-data-loss/acked-message-lost", "file.c:1 in filewrite"},
+		{"nsq-unreadable-file", "disk-read-error", "no-data-loss/acked-message-lost", "saving bad file"},
 		{"beanstalkd-477", "fsync-error power-loss", "no-data-loss/acked-message-lost", "walg.c:1 in walsync: fsync"},
 		{"rabbitmq-empty-feature-flags", "power-loss", "comes-back/broker-exited", "try_to_read_enabled_feature_flags_list"},
 	} {
@@ -40,7 +41,7 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 			"a fault on a client":   func(r *Run, _ *Violation) { r.Faults[0].Target = "producer-1" },
 			"an earlier violation":  func(_ *Run, v *Violation) { v.At = 1 },
 			"another property":      func(_ *Run, v *Violation) { v.Property = "no-data-corruption" },
-			"another system":        func(r *Run, _ *Violation) { r.Target.Kind = "nsq" },
+			"another system":        func(r *Run, _ *Violation) { r.Target.Kind = "activemq" },
 			"no evidence":           func(r *Run, v *Violation) { r.Logs, r.Views, r.Target.Settings, v.Detail = nil, nil, nil, "" },
 		} {
 			r := Run{

@@ -62,6 +62,11 @@ func TriggersOf(kind string) []Trigger {
 
 func isCluster(t Target) bool { return t.Size() > 1 }
 
+// Encrypts reports whether the target's settings encrypt its files.
+func (t Target) Encrypts() bool {
+	return t.Settings["encryption"] != "" && t.Settings["encryption"] != "none"
+}
+
 func natsTriggers() []Trigger {
 	const moves = "reassign set-replicas remove replace admin/peer-remove admin/update-stream"
 	hasInterest := func(t Target) bool { return t.Settings["retention"] == "interest" }
@@ -99,10 +104,10 @@ func natsTriggers() []Trigger {
 		concerns: func(t Target) bool { return isCluster(t) && !t.isBefore("2.12.2") },
 	}, {
 		Bug: "nats-unreadable-key", Reason: "The key file of a block can always be read, because NATS otherwise replaces it and loses the block.",
-		Trials: "file-error open|read */msgs/*.key",
+		Parts: []string{"failing-reads"}, Faults: "disk-read-error", Trials: "file-error open|read */msgs/*.key", concerns: Target.Encrypts,
 	}, {
 		Bug: "nats-unreadable-consumer", Reason: "The files of a consumer can be read at each start, because NATS otherwise drops the new messages of a stream with interest retention.",
-		Trials: "file-error open|read */obs|*/obs/* restart-1|recover-1", concerns: hasInterest,
+		Parts: []string{"failing-reads"}, Faults: "disk-read-error", Trials: "file-error open|read */obs|*/obs/* restart-1|recover-1", concerns: hasInterest,
 	}, {
 		Bug: "nats-rotation-kill", Reason: "No kill meets the rotation of the key, because NATS then loses a stream.",
 		Trials: "kill * * rotate-1",
@@ -184,10 +189,10 @@ func redisTriggers() []Trigger {
 func nsqTriggers() []Trigger {
 	return []Trigger{{
 		Bug: "nsq-unreadable-file", Reason: "A queue's files can always be read, because nsqd otherwise sets them aside.",
-		Trials: "file-error open|read *.dat",
+		Parts: []string{"failing-reads"}, Faults: "disk-read-error", Trials: "file-error open|read *.dat",
 	}, {
 		Bug: "nsq-unreadable-metadata", Reason: "A queue's metadata can always be read, because nsqd otherwise starts the queue again.",
-		Trials: "file-error open|read *.meta.dat",
+		Parts: []string{"failing-reads"}, Faults: "disk-read-error", Trials: "file-error open|read *.meta.dat",
 	}, {
 		Bug: "nsq-first-message", Reason: "No kill or full disk comes at a topic's first message, because nsqd then loses it.",
 		Trials: "kill|disk-full * *.diskqueue.* publish-1|publish-3|publish-5|publish-6 1",
@@ -212,6 +217,6 @@ func beanstalkdTriggers() []Trigger {
 		Parts: []string{"failing-syncs"}, Faults: "fsync-error", Trials: "fsync-error",
 	}, {
 		Bug: "beanstalkd-unreadable-binlog", Reason: "The binlog can be read at each start, because beanstalkd otherwise starts without its jobs.",
-		Trials: "file-error open|read .|binlog.* restart-1|recover-1",
+		Parts: []string{"failing-reads"}, Faults: "disk-read-error", Trials: "file-error open|read .|binlog.* restart-1|recover-1",
 	}}
 }

@@ -17,6 +17,8 @@ var breaks = []struct{ key, step string }{
 	{"flag pestle lookupd --http-address default", "listen on 127.0.0.1"},
 	{"flag pestle to-file --output-dir default", "`pestle to-file` writes to the current directory"},
 	{"flag pestle topic retention --keep-unfinished default", "`keep_unfinished` is true by default"},
+	{"plan inputs/minimal.yaml", "without `faults` has `faults: hazards`"},
+	{"plan scenarios/usual.yaml", "without `faults` has `faults: hazards`"},
 	{"scenario-key .control*", "write `baseline` for `control`"},
 	{"scenario-key .target.address*", "For `target.address` and `target.http`, write `target.running"},
 	{"scenario-key .target.http*", "For `target.address` and `target.http`, write `target.running"},
