@@ -22,6 +22,10 @@ func (p Plan) Gaps() (gaps []gap.Gap) {
 	if r, unsynced := p.Target.CannotSync(); unsynced && kills {
 		gaps = append(gaps, gap.New(gap.Replaced, string(faults.PowerLoss), "Kills take the place of any power loss: "+r.Why+".").WithSwitch("use a newer target.version"))
 	}
+	if kills && len(p.Episodes) > 0 && !slices.ContainsFunc(p.Faults, faults.Fault.AtFilePoint) {
+		const reason = "No crash waits for a file operation, so a defect that needs one exact moment can pass, such as a start that rewrites its journal in place."
+		gaps = append(gaps, gap.New(gap.Partial, "crash-at-file-operation", reason).WithSwitch("also run one node with --world process, or with faults: files"))
+	}
 	if len(p.Omitted) > 0 {
 		gaps = append(gaps, gap.New(gap.Unsupported, "unsupported", "The plan leaves out what this world or client cannot provide: "+strings.Join(p.Omitted, ", ")+"."))
 	}

@@ -171,6 +171,7 @@ func (s *FileSweep) gaps() (gaps []subject.Gap) {
 	const useHazards = "also run a scenario with faults: hazards"
 	return append(gaps,
 		gap.New(gap.Partial, "duplicates", "A sweep checks neither duplicates nor order.").WithSwitch(useHazards),
+		gap.New(gap.Partial, "requeues", "In a sweep, no fault meets a requeue.").WithSwitch(useHazards),
 		gap.New(gap.Partial, "stop-of-held-messages", "In a sweep, no consumer holds a message during a graceful stop.").WithSwitch(useHazards),
 	)
 }

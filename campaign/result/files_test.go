@@ -71,7 +71,7 @@ func TestSweepNamesWhatItHasNotCovered(t *testing.T) {
 	if got := s.Files.Total().Text(); got != "1 passed, 1 not reached, 3 not tried" {
 		t.Errorf("the total is %q", got)
 	}
-	if got := len(s.Subject.Gaps); got != 4 {
+	if got := len(s.Subject.Gaps); got != 5 {
 		t.Errorf("the gaps are %v", s.Subject.Gaps)
 	}
 }

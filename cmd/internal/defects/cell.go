@@ -14,23 +14,21 @@ type cell struct {
 
 func (c cell) String() string { return c.row.name + "/" + c.way.name }
 
-func (c cell) usesTiny() bool { return c.row.tiny != nil && c.way.noTiny == "" }
+func (c cell) usesTiny() bool { return c.row.tiny != nil && !c.way.runsOnlyPestle }
 
 // needsPlantedBuild reports whether the cell's broker is a defective one of Pestle's.
 func (c cell) needsPlantedBuild() bool { return !c.usesTiny() && !c.row.isSound() }
 
-// whyImpossible returns the reason why the cell cannot exist, or "".
+// whyImpossible returns the reason why the defect cannot exist in the cell, or "".
 func (c cell) whyImpossible() string {
-	switch {
-	case c.row.needsFilePoint && !c.way.hasFilePoints:
-		return "Only process and sweep can kill a broker at a file operation; the other ways can miss `" + c.row.name + "` although they claim its hazard."
-	case c.row.nodes > 1:
+	if c.row.nodes > 1 {
 		return c.way.noCluster
-	case c.row.own == nil:
-		return c.way.noTiny
 	}
 	return ""
 }
+
+// lacksBroker reports whether the way runs only Pestle's broker, and nobody has planted the row's defect in that.
+func (c cell) lacksBroker() bool { return c.row.own == nil && c.way.runsOnlyPestle }
 
 // outcome is the content of a cell.
 type outcome string

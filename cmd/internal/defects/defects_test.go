@@ -236,12 +236,14 @@ func TestABugBeyondAFunctionsBodyIsRefused(t *testing.T) {
 	}
 }
 
-func TestADefectAtAFileOperationHasOnlyTheWaysThatSeeIt(t *testing.T) {
-	cells, err := selectCells([]string{"rewrites-in-place/*"})
-	if err != nil {
-		t.Fatal(err)
+func TestADefectAtAFileOperationIsRedOrNamed(t *testing.T) {
+	c := cellNamed(t, "rewrites-in-place/docker")
+	claimed := observation{Tested: map[string]bool{"node-crash": true}}
+	if got, _ := c.judge(claimed); got != missed {
+		t.Errorf("without a gap, the cell is %s", got)
 	}
-	if got, want := fmt.Sprint(cells), "[rewrites-in-place/process rewrites-in-place/sweep]"; got != want {
-		t.Errorf("got %s, want %s", got, want)
+	claimed.Gaps = []string{"crash-at-file-operation"}
+	if got, _ := c.judge(claimed); got != named {
+		t.Errorf("with the gap, the cell is %s", got)
 	}
 }

@@ -95,11 +95,11 @@ func (o options) run(ctx context.Context, patterns []string) error {
 	return err
 }
 
-// allCells returns the cells that can exist, by rows, so that those which run at once are of different ways.
+// allCells returns the cells that can run, by rows, so that those which run at once are of different ways.
 func allCells() (cells []cell) {
 	for _, r := range rows {
 		for _, w := range ways {
-			if c := (cell{r, w}); c.whyImpossible() == "" {
+			if c := (cell{r, w}); c.whyImpossible() == "" && !c.lacksBroker() {
 				cells = append(cells, c)
 			}
 		}

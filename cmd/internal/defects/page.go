@@ -26,6 +26,7 @@ type page struct {
 	Rows             []pageRow
 	Counts           map[string]int // of the cells, by outcome
 	Wrong, NotRun    int
+	Unplanted        int      // the cells without a broker
 	Remarks          []string // about the cells that are known or wrong
 	Impossible       []string // the reasons for the cells that cannot exist
 	CPU              time.Duration
@@ -77,6 +78,10 @@ func (p *page) addCell(c cell, column *pageWay, load func(cell) (*result, error)
 			p.Impossible = append(p.Impossible, why)
 		}
 		return "n/a", nil
+	}
+	if c.lacksBroker() {
+		p.Unplanted++
+		return "no broker", nil
 	}
 	r, err := load(c)
 	if err != nil {

@@ -10,8 +10,6 @@ type row struct {
 	shows  string // the property that the defect violates, if another violation must not count; or ""
 	nodes  int
 
-	needsFilePoint bool // the defect shows only if a fault meets one file operation
-
 	// A row has one broker or both. A way takes the tiny broker if it can run that.
 	tiny *tinyBroker
 	own  *ownBroker
@@ -70,7 +68,7 @@ var rows = []row{
 	},
 	{
 		name: "rewrites-in-place", group: "storage", about: "At a start, it writes a pid file, empties its journal, and writes the journal back.",
-		hazard: "node-crash", shows: "no-data-loss", nodes: 1, needsFilePoint: true, tiny: tiny("rewrites-in-place"),
+		hazard: "node-crash", gap: "crash-at-file-operation", shows: "no-data-loss", nodes: 1, tiny: tiny("rewrites-in-place"),
 	},
 	{
 		name: "stop-drops-held", group: "storage", about: "In a graceful stop, it drops the messages that consumers hold.",
@@ -83,6 +81,14 @@ var rows = []row{
 	{
 		name: "mishandles-torn-tail", group: "storage", about: "It takes a half-written last record for damage, or for a whole one.",
 		hazard: "write-error", nodes: 1, tiny: tiny("refuses-torn-tail"), own: planted("torn-tail-accepted"),
+	},
+	{
+		name: "big-record", group: "storage", about: "A start takes a message of more than 64 KiB for damage, and skips it.",
+		hazard: "large-backlog", shows: "no-data-loss", nodes: 1, tiny: tiny("big-record"),
+	},
+	{
+		name: "backlog-cap", group: "storage", about: "While 1,000 messages wait, it acknowledges new ones and drops them.",
+		hazard: "large-backlog", shows: "no-data-loss", nodes: 1, tiny: tiny("backlog-cap"),
 	},
 	{
 		name: "replicas-in-memory", group: "replication", about: "It relies on the memory of the other nodes.",
@@ -115,6 +121,18 @@ var rows = []row{
 	{
 		name: "forgets-finishes", group: "delivery", about: "A restart brings finished messages back.",
 		hazard: "node-crash", gap: "duplicates", nodes: 1, tiny: tiny("forgets-finishes"), own: planted("finish-lost-at-recovery"),
+	},
+	{
+		name: "lost-on-send-error", group: "delivery", about: "It drops a message that it could not write to a consumer's connection.",
+		hazard: "connection-loss", shows: "no-data-loss", nodes: 1, tiny: tiny("lost-on-send-error"),
+	},
+	{
+		name: "failed-requeue-strands", group: "delivery", about: "A message whose requeue could not be written comes back only after a restart.",
+		hazard: "write-error", gap: "requeues", nodes: 1, tiny: tiny("failed-requeue-strands"),
+	},
+	{
+		name: "ghost-session", group: "progress", about: "It has no heartbeat, and a half-open connection locks its consumer out.",
+		hazard: "connection-loss", nodes: 1, tiny: tiny("ghost-session"),
 	},
 	{
 		name: "never-fails-over", group: "progress", about: "No other node takes over while the leader is down.",

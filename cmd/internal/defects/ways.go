@@ -15,10 +15,9 @@ type way struct {
 	method string // for the results page
 	run    func(*trial, context.Context) (observation, error)
 
-	drawsEpisodes bool // each seed tests other combinations with real processes, so a defect gets several
-	hasFilePoints bool // it can start a fault at a file operation
+	drawsEpisodes  bool // each seed tests other combinations with real processes, so a defect gets several
+	runsOnlyPestle bool // it cannot test the tiny broker
 
-	noTiny    string // why it cannot test the tiny broker, or ""
 	noCluster string // why it cannot test several nodes, or ""
 }
 
@@ -36,19 +35,19 @@ const (
 var ways = []way{
 	{
 		name: "sim", run: (*trial).simulate, method: fmt.Sprintf("`pestle campaign hazards --world sim`; a defect gets up to %d seeds", simulatedSeeds),
-		noTiny: "The simulator runs only Pestle's broker, which has no planted bug for this row.",
+		runsOnlyPestle: true,
 	},
-	{name: "process", run: (*trial).runProcesses, hasFilePoints: true, drawsEpisodes: true, method: "`pestle campaign hazards --world process` as root; the tiny broker gets the same faults through a system file"},
+	{name: "process", run: (*trial).runProcesses, drawsEpisodes: true, method: "`pestle campaign hazards --world process` as root; the tiny broker gets the same faults through a system file"},
 	{name: "docker", run: (*trial).runContainers, drawsEpisodes: true, method: "`pestle campaign hazards --world docker --set " + permission + "`"},
 	{name: "compose", run: (*trial).testProject, drawsEpisodes: true, method: "the scenario that `pestle init` writes for a Compose file with the broker, and the same `--set`"},
 	{
-		name: "sweep", run: (*trial).sweep, hasFilePoints: true, method: fmt.Sprintf("`faults: files`, until the first finding or for %d runs", sweepRuns),
-		noCluster: "A sweep tests one node.",
+		name: "sweep", run: (*trial).sweep, method: fmt.Sprintf("`faults: files`, until the first finding or for %d runs", sweepRuns),
+		noCluster: "A sweep tests one node, so it has no replication and no failover.",
 	},
 	{name: "existing", run: (*trial).testExisting, drawsEpisodes: true, method: "`faults: hazards` on running brokers, with commands to kill, start, pause and resume them"},
 	{
 		name: "antithesis", run: (*trial).runTemplate, method: "the template's commands without the platform, with one kill of all brokers over a backlog",
-		noTiny: "The template tests only Pestle's broker, which has no planted bug for this row.",
+		runsOnlyPestle: true,
 	},
 }
 

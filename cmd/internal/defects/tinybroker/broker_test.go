@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"io"
 	"os"
@@ -168,4 +169,68 @@ func FuzzSession(f *testing.F) {
 			t.Errorf("the last answer is cut off: %q", answers)
 		}
 	})
+}
+
+func TestABigRecordAfterARestart(t *testing.T) {
+	for d, want := range map[defect]bool{sound: true, skipsBigRecord: false} {
+		dir := t.TempDir()
+		q := start(t, dir, d)
+		q.put("default", make([]byte, bigRecord+1), 0, time.Minute)
+		converse(t, q, putTwo)
+		if _, kept := start(t, dir, d).jobs[1]; kept != want {
+			t.Errorf("%q: the big job is kept: %t", d, kept)
+		}
+	}
+}
+
+func TestALongBacklog(t *testing.T) {
+	for d, want := range map[defect]int{sound: longBacklog + 1, capsBacklog: longBacklog} {
+		q := start(t, t.TempDir(), d)
+		for range longBacklog + 1 {
+			q.put("default", nil, 0, time.Minute)
+		}
+		if got := len(q.tubes["default"]); got != want {
+			t.Errorf("%q: %d jobs wait, want %d", d, got, want)
+		}
+	}
+}
+
+func TestWhatIsDeliveredAfterASendHasFailed(t *testing.T) {
+	for d, want := range map[defect]string{sound: first, dropsUnsent: second} {
+		q := start(t, t.TempDir(), d)
+		converse(t, q, putTwo)
+		reader, broken := io.Pipe()
+		reader.Close()
+		s := &session{queue: q, in: bufio.NewReader(strings.NewReader(reserve)), out: broken, watched: "default"}
+		if err := s.run(); err != nil {
+			t.Fatal(err)
+		}
+		if got := converse(t, q, reserve); got != want {
+			t.Errorf("%q: got %q, want %q", d, got, want)
+		}
+	}
+}
+
+func TestWhatIsDeliveredBesideAHalfOpenConnection(t *testing.T) {
+	for d, want := range map[defect]string{sound: first, locksOutGhost: nothing} {
+		q := start(t, t.TempDir(), d)
+		converse(t, q, putTwo)
+		q.join("default", &session{heardAt: time.Now().Add(-time.Minute)})
+		if got := converse(t, q, "watch default\r\n"+reserve); got != "WATCHING 1\r\n"+want {
+			t.Errorf("%q: got %q, want %q", d, got, want)
+		}
+	}
+}
+
+func TestAFailedReleaseStrandsItsJobUntilARestart(t *testing.T) {
+	dir := t.TempDir()
+	q := start(t, dir, strandsRequeued)
+	converse(t, q, putTwo)
+	q.journal.file.Close()
+	if got, want := converse(t, q, reserve+"release 1 0 0\r\n"+reserve+"delete 2\r\n"), first+"INTERNAL_ERROR\r\n"+second+"DELETED\r\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := converse(t, start(t, dir, strandsRequeued), reserve); got != first {
+		t.Errorf("after a restart: got %q, want %q", got, first)
+	}
 }

@@ -24,6 +24,9 @@ const (
 	syncRetryPause   = 10 * time.Millisecond
 )
 
+// errUnsaved is the error of a commit that strandsRequeued survives. The next commit tries the records again.
+var errUnsaved = errors.New("the records could not be written")
+
 // record is one change of the queue. In a segment, it is a line with a checksum and JSON.
 type record struct {
 	ID      uint64
@@ -66,7 +69,7 @@ type journal struct {
 	file    *os.File
 	size    int
 	failure error
-	unsaved []byte // the records that savesLater has acknowledged without a write
+	unsaved []byte // the records whose write has failed, if the broker goes on
 }
 
 // openJournal returns the records that a directory has, and a journal that continues them.
@@ -163,7 +166,7 @@ func (j *journal) add(r record) {
 	j.pending = append(j.pending, r.encode()...)
 }
 
-// commit makes all added records durable. After one failure, every commit fails.
+// commit makes all added records durable. After any failure but errUnsaved, every commit fails.
 func (j *journal) commit() error {
 	j.writing.Lock()
 	defer j.writing.Unlock()
@@ -171,7 +174,8 @@ func (j *journal) commit() error {
 	data := j.pending
 	j.pending = nil
 	j.adding.Unlock()
-	if j.failure == nil && len(data) > 0 {
+	mayRetry := errors.Is(j.failure, errUnsaved)
+	if j.failure == nil && len(data) > 0 || mayRetry {
 		j.failure = j.store(data)
 	}
 	return j.failure
@@ -186,9 +190,12 @@ func (j *journal) store(data []byte) error {
 	}
 	data = slices.Concat(j.unsaved, data)
 	err := j.write(data)
-	if err != nil && j.defect == savesLater {
+	if err != nil && (j.defect == savesLater || j.defect == strandsRequeued) {
 		j.unsaved = data
 		j.size = segmentSize // so that nothing follows a torn record
+		if j.defect == strandsRequeued {
+			return errUnsaved
+		}
 		return nil
 	}
 	j.unsaved = nil

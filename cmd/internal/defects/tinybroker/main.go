@@ -42,12 +42,18 @@ const (
 	awaitsReturn      defect = "waits-for-consumer"
 	stopDropsHeld     defect = "stop-drops-held"
 	delaysInMemory    defect = "delays-in-memory"
+	skipsBigRecord    defect = "big-record"
+	capsBacklog       defect = "backlog-cap"
+	dropsUnsent       defect = "lost-on-send-error"
+	locksOutGhost     defect = "ghost-session"
+	strandsRequeued   defect = "failed-requeue-strands"
 )
 
 var allDefects = []defect{
 	sound, keepsInMemory, neverSyncs, trustsDirectIO, skipsDirSync, retriesSync, ignoresWriteError,
 	refusesTornTail, keepsAbandoned, endlessLeases, forgetsFinishes, stallsAtRestart,
 	savesLater, logsAndIgnores, rewritesInPlace, awaitsReturn, stopDropsHeld, delaysInMemory,
+	skipsBigRecord, capsBacklog, dropsUnsent, locksOutGhost, strandsRequeued,
 }
 
 func main() {
@@ -72,7 +78,7 @@ func serve(address, dir string, maxBody int, d defect) error {
 	}
 	q := newQueue(j, records, d)
 	go exitOnSignal(q)
-	listener, err := net.Listen("tcp", address)
+	listener, err := listen(address, d)
 	if err != nil {
 		return err
 	}

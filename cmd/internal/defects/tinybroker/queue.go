@@ -8,29 +8,39 @@ import (
 	"time"
 )
 
+const (
+	bigRecord   = 64 << 10 // bytes of a body beyond which skipsBigRecord takes it for damage
+	longBacklog = 1000     // jobs in a tube from which capsBacklog drops new ones
+)
+
 // job is a message that has not been deleted.
 type job struct {
 	record
 	holder   *session // nil if nobody has reserved the job
 	expires  time.Time
 	reserves int
+	stranded bool // it is neither ready nor reserved
 }
 
 // queue has the jobs of all tubes. Its methods add each change to the journal, and the caller commits it.
 type queue struct {
 	sync.Mutex
-	journal *journal
-	defect  defect
-	now     func() time.Time
-	jobs    map[uint64]*job
-	tubes   map[string][]*job // oldest first
-	lastID  uint64
-	stalled bool
+	journal  *journal
+	defect   defect
+	now      func() time.Time
+	jobs     map[uint64]*job
+	tubes    map[string][]*job     // oldest first
+	watchers map[string][]*session // oldest first; only for locksOutGhost
+	lastID   uint64
+	stalled  bool
 }
 
 func newQueue(j *journal, recovered []record, d defect) *queue {
-	q := &queue{journal: j, defect: d, now: time.Now, jobs: map[uint64]*job{}, tubes: map[string][]*job{}}
+	q := &queue{journal: j, defect: d, now: time.Now, jobs: map[uint64]*job{}, tubes: map[string][]*job{}, watchers: map[string][]*session{}}
 	for _, r := range recovered {
+		if d == skipsBigRecord && len(r.Body) > bigRecord {
+			r = record{ID: r.ID, Deleted: true}
+		}
 		q.apply(r)
 	}
 	q.stalled = d == stallsAtRestart && len(recovered) > 0
@@ -62,7 +72,11 @@ func (q *queue) change(r record) {
 }
 
 func (q *queue) put(tube string, body []byte, delay, lease time.Duration) uint64 {
-	q.change(record{ID: q.lastID + 1, Tube: tube, Body: body, Lease: lease, Due: q.now().Add(delay)})
+	r := record{ID: q.lastID + 1, Tube: tube, Body: body, Lease: lease, Due: q.now().Add(delay)}
+	if q.defect == capsBacklog && len(q.tubes[tube]) >= longBacklog {
+		r = record{ID: r.ID, Deleted: true}
+	}
+	q.change(r)
 	return q.lastID
 }
 
@@ -82,12 +96,12 @@ func (q *queue) holderOf(j *job) *session {
 
 // reserve leases the oldest ready job of a tube to a session. It returns nil if there is none.
 func (q *queue) reserve(tube string, s *session) *job {
-	if q.stalled {
+	if q.stalled || q.isLockedOut(s) {
 		return nil
 	}
 	now := q.now()
 	for _, j := range q.tubes[tube] {
-		if q.holderOf(j) == nil && !now.Before(j.Due) {
+		if q.holderOf(j) == nil && !j.stranded && !now.Before(j.Due) {
 			j.holder, j.expires = s, now.Add(j.Lease)
 			j.reserves++
 			return j
@@ -98,7 +112,10 @@ func (q *queue) reserve(tube string, s *session) *job {
 
 // join handles a consumer that begins to watch a tube. The protocol has no names, so the defective broker
 // takes it for the one that has gone.
-func (q *queue) join(tube string) {
+func (q *queue) join(tube string, s *session) {
+	if q.defect == locksOutGhost {
+		q.watchers[tube] = append(q.watchers[tube], s)
+	}
 	if q.defect != awaitsReturn {
 		return
 	}

@@ -4,6 +4,7 @@ package main
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -17,13 +18,17 @@ const notFound = "NOT_FOUND"
 
 // session is one client's connection. It watches only the tube that it named last.
 type session struct {
-	queue         *queue
-	in            *bufio.Reader
-	out           io.Writer
-	maxBody       int
-	used, watched string
-	changed       bool // the present request has changed the queue
-	closed        bool // guarded by the queue's lock
+	queue              *queue
+	in                 *bufio.Reader
+	out                io.Writer
+	maxBody            int
+	used, watched      string
+	changed            bool // the present request has changed the queue
+	reserved, released *job // the job that the present request has done that to, or nil
+
+	// The queue's lock guards these.
+	closed  bool
+	heardAt time.Time
 }
 
 func newSession(q *queue, conn io.ReadWriter, maxBody int) *session {
@@ -49,14 +54,33 @@ func (s *session) run() error {
 		if !ok {
 			return nil
 		}
-		s.changed = false
+		s.changed, s.reserved, s.released = false, nil, nil
 		answer := s.answer(r)
+		var err error
 		if s.changed {
-			if err := s.queue.journal.commit(); err != nil {
-				return err
-			}
+			err = s.queue.journal.commit()
 		}
-		_, _ = io.WriteString(s.out, answer+"\r\n") // the next read notices a broken connection
+		switch {
+		case errors.Is(err, errUnsaved) && r.verb == "put": // the job may still be saved, so its outcome is unknown
+			return nil
+		case errors.Is(err, errUnsaved):
+			s.strandReleased()
+			answer = "INTERNAL_ERROR"
+		case err != nil:
+			return err
+		}
+		if _, err := io.WriteString(s.out, answer+"\r\n"); err != nil { // the next read ends the session
+			s.dropUnsent()
+		}
+	}
+}
+
+// strandReleased forgets the job whose release could not be written, until the next start.
+func (s *session) strandReleased() {
+	s.queue.Lock()
+	defer s.queue.Unlock()
+	if s.released != nil {
+		s.released.stranded = true
 	}
 }
 
@@ -95,13 +119,14 @@ func (s *session) answer(r request) string {
 	q := s.queue
 	q.Lock()
 	defer q.Unlock()
+	s.heardAt = q.now()
 	switch r.verb {
 	case "use":
 		s.used = r.name
 		return "USING " + r.name
 	case "watch":
 		s.watched = r.name
-		q.join(r.name)
+		q.join(r.name, s)
 		return "WATCHING 1"
 	case "ignore":
 		return "WATCHING 1"
@@ -109,7 +134,8 @@ func (s *session) answer(r request) string {
 		s.changed = true
 		return fmt.Sprint("INSERTED ", q.put(s.used, r.body, seconds(r.numbers[1]), seconds(r.numbers[2])))
 	case "reserve-with-timeout":
-		if j := q.reserve(s.watched, s); j != nil {
+		if j := s.awaitJob(); j != nil {
+			s.reserved = j
 			return fmt.Sprintf("RESERVED %d %d\r\n%s", j.ID, len(j.Body), j.Body)
 		}
 		return "TIMED_OUT"
@@ -144,7 +170,7 @@ func (s *session) answerForJob(r request) string {
 		j.expires = q.now().Add(j.Lease)
 		return "TOUCHED"
 	case r.verb == "release":
-		s.changed = true
+		s.changed, s.released = true, j
 		q.change(record{ID: j.ID, Due: q.now().Add(seconds(r.numbers[2]))})
 		return "RELEASED"
 	}
