@@ -112,7 +112,22 @@ func (c *storedCopy) redriver() *channel {
 			return ch
 		}
 	}
+	for _, ch := range c.topic.namedChannels() {
+		if c.mayBeRedrivenBy(ch) && c.mayHaveLeakedFrom(ch) {
+			return ch
+		}
+	}
 	return nil
+}
+
+// mayHaveLeakedFrom reports whether each channel that showed the copy may have got it by a seek, although the
+// redrive of another one stored it. A redriven copy does not name its channel at feature level 2.
+func (c *storedCopy) mayHaveLeakedFrom(owner *channel) bool {
+	storedFrom := owner.redrive.firstMay(c.tries[0].from, c.seenAt, isRunning)
+	isUnsought := func(ch *channel) bool {
+		return !slices.ContainsFunc(ch.seeks, func(s *request) bool { return s.to >= storedFrom })
+	}
+	return len(c.seenOn) > 0 && c.topic.levelAt(storedFrom).Least < 3 && !slices.ContainsFunc(c.seenOn, isUnsought)
 }
 
 func (c *storedCopy) mayBeRedrivenBy(ch *channel) bool {
