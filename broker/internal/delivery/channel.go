@@ -371,8 +371,7 @@ func (c *Delivery) Run(now step.Time, fx *step.Effects) {
 			if it == nil {
 				break
 			}
-			ch.turns.remove(cn)
-			ch.turns.add(cn)
+			ch.turns.serve(cn)
 			c.deliver(now, it, cn, fx)
 		}
 		c.askForCredit(ch)

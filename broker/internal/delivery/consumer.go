@@ -41,6 +41,7 @@ type Consumer struct {
 
 	rank          uint64    // increases with the consumer's position in Channel.consumers
 	ahead, behind *Consumer // links in the channel's round-robin queue of consumers
+	turn          uint64    // number of the last delivery to this consumer in that queue; 0 if none
 
 	siblings *siblings // the channel's consumers with the same Name
 	sibling  int       // position in siblings.members
