@@ -70,6 +70,7 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		switch {
 		case o.Kind == state.KindMembers || o.Kind == state.KindMembership:
 			c.clients.MembersChanged(s, o, fx)
+			c.clients.WorkOnAll(now, fx) // A removed node has left its ephemeral channels.
 			return
 		case o.Kind == state.KindSetting:
 			c.clients.SettingApplied(now, 0, state.SettingOf(o.Payload), fx)

@@ -173,6 +173,14 @@ func (c *operations) workOn(now step.Time, topic string, partition, id uint32, n
 	}
 }
 
+// WorkOnAll retries all waiting operations after an entry that may concern any topic.
+func (c *operations) WorkOnAll(now step.Time, fx *step.Effects) {
+	c.Work.Add(len(c.Works))
+	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
+		c.retryTopic(now, name, fx)
+	}
+}
+
 // WorkAnew retries all waiting operations after a snapshot replaced the metadata. It
 // forgets the pending proposals, because their outcomes will never be reported.
 func (c *operations) WorkAnew(now step.Time, fx *step.Effects) {
