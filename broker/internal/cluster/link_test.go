@@ -139,3 +139,22 @@ func TestMiscountedFindsAWrongTotal(t *testing.T) {
 		}
 	}
 }
+
+// A new leader probes a node that is gone. Those bytes are no leak unless the link fails to give them up.
+func TestBytesUnderWayToASilentPeerAreLeftOverOnlyWhenOverdue(t *testing.T) {
+	r := newLinkRig(t)
+	r.cut()
+	r.send(appends, []byte("probe"))
+	r.run(1)
+	if r.sender.Leftover() == "" {
+		t.Error("Leftover overlooks the bytes under way to an active peer")
+	}
+	r.run(replica.ElectionTicks)
+	if left := r.sender.Leftover(); left != "" {
+		t.Error(left)
+	}
+	r.sender.linkTo(receiverID).stuck = giveUpTicks
+	if r.sender.Leftover() == "" {
+		t.Error("Leftover overlooks the bytes that the link should have given up")
+	}
+}

@@ -47,13 +47,15 @@ func (l *link) miscounted() string {
 
 // Leftover describes data that a link still holds, or returns "". It must return "" soon after the
 // cluster has no clients and no topics. The pieces of a lost item count only once they are overdue,
-// because the receiver cannot tell earlier that no more will come.
+// because the receiver cannot tell earlier that no more will come. So do the bytes under way to a silent
+// peer: each new leader probes it, and no receipt comes.
 func (p *Peers) Leftover() string {
 	if p.Quarantine != "" {
 		return "" // The links were abandoned in the middle of their work.
 	}
 	for _, l := range p.links {
-		if l.waiting.Len() > 0 || l.underWay != 0 {
+		isDue := p.Active(l.node) || l.stuck >= giveUpTicks
+		if l.waiting.Len() > 0 || l.underWay != 0 && isDue {
 			return fmt.Sprintf("%d items wait for the link to node %d, and %d bytes are under way", l.waiting.Len(), l.node, l.underWay)
 		}
 		for _, x := range l.partial {
