@@ -34,6 +34,8 @@ func describeEvent(ev *step.Event) string {
 		return "timer"
 	case step.EvCreated:
 		return fmt.Sprintf("created token %d%s", ev.Token, end)
+	case step.EvExtended:
+		return fmt.Sprintf("extended token %d%s", ev.Token, end)
 	case step.EvSynced:
 		return fmt.Sprintf("synced token %d%s", ev.Token, end)
 	case step.EvRead:

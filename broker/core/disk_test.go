@@ -700,3 +700,13 @@ func TestSmallFilesFromBeforeStopNobody(t *testing.T) {
 	}
 	c.publish(lead, "OK", "again")
 }
+
+// With Memory durability, a follower may go through a whole file without a sync. It must still create the next
+// one, because the leader admits no publish while its followers are nearly out of room.
+func TestFollowersWithoutSyncsCreateTheirNextFiles(t *testing.T) {
+	c := newCluster(t, 3, step.Config{FileSize: 32 << 10, Durability: step.Memory})
+	c.publish(1, "OK", "first")
+	for range 100 {
+		c.publish(c.leader(1), "OK", strings.Repeat("x", 1000))
+	}
+}

@@ -72,3 +72,37 @@ func TestABusyFollowerForwardsEachPublishOnce(t *testing.T) {
 	}
 	load.stop()
 }
+
+// The leader keeps a forwarded publish that has overtaken an earlier one, so neither waits for a resend.
+func TestForwardsThatOvertakeEachOtherNeedNoResend(t *testing.T) {
+	c := newCluster(t, 3, step.Config{})
+	c.publish(1, "OK", "first")
+	from := c.other(c.leader(1))
+	var late []step.Effect
+	c.carry = func(sender uint64, told []step.Effect) []step.Effect {
+		if sender != from {
+			return told
+		}
+		late = append(late, told...)
+		return nil
+	}
+	p := c.nodes[from].dial()
+	for _, body := range []string{"a", "b", "c"} {
+		p.Publish("t", []byte(body))
+		c.settle()
+	}
+	slices.Reverse(late)
+	c.carry = func(sender uint64, told []step.Effect) []step.Effect {
+		if sender == from {
+			told, late = append(late, told...), nil
+		}
+		return told
+	}
+	c.pass(100 * step.Millisecond)
+	if n := answers(p, "OK"); n != 3 {
+		t.Errorf("%d of 3 publishes are acknowledged", n)
+	}
+	if got := c.finishAll(c.consumer(from, 10)); !slices.Equal(got, []string{"first", "a", "b", "c"}) {
+		t.Errorf("the messages are %q", got)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"pestle/broker/index"
+	"pestle/broker/internal/proposal"
 	"pestle/broker/internal/replica"
 	"pestle/broker/journal"
 	"pestle/broker/state"
@@ -60,8 +61,16 @@ func TestLastBatchIsProtectedAtTheEndOfAFile(t *testing.T) {
 			p := r.dial()
 			p.publish("t", "a")
 			body := strings.Repeat("x", size(r))
-			p.publish("t", body)
 			w := r.core.writer
+			if publishSize(len(body)) <= w.Room() {
+				p.publish("t", body)
+			} else { // Only an entry that needs no admission makes a file grow.
+				head := state.PublishHead(state.Level2, r.core.Meta.ByName["t"].Partition, 0)
+				payload := state.AppendMessage(state.Run{Count: 1}.Append(head), []byte(body))
+				r.core.consensus.Propose(proposal.Proposal{Group: 1, Kind: state.KindPublish, Payload: payload, Essential: true})
+				r.step(step.Event{Kind: step.EvTimer})
+				r.settle()
+			}
 			if left := w.Current().Size - w.At; left > 2*journal.MarkSize {
 				t.Fatalf("%d bytes are left in the file", left)
 			}

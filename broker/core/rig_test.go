@@ -44,6 +44,7 @@ type rig struct {
 	reads      []step.Effect
 	arrived    []step.Event // Network events that are not passed to the core yet.
 	noRoom     bool         // Make file creation fail, as on a full disk.
+	hasScraps  bool         // despite noRoom, a file can be lengthened a little
 	slow       bool         // Hold back file creations until this is false again.
 	hung       bool         // Hold back all disk operations, as a hung disk would.
 	readsFirst bool         // Perform reads ahead of earlier writes.
@@ -344,6 +345,13 @@ func (r *rig) change(e step.Effect) {
 		delete(r.disk, e.From)
 		r.step(step.Event{Kind: step.EvCreated, Token: e.Token})
 	case step.FxWrite:
+		if e.Token != 0 {
+			if r.hasScraps {
+				f.write(e)
+			}
+			r.step(step.Event{Kind: step.EvExtended, Token: e.Token, Failed: !r.hasScraps})
+			return
+		}
 		f.write(e)
 		if !e.Shared {
 			r.fx.Spare = scribbled(e.Data)

@@ -44,7 +44,9 @@ func (c *Core) handle(now step.Time, ev step.Event, fx *step.Effects) {
 		c.clients.Closed(ev, fx)
 	case step.EvTimer:
 	case step.EvCreated:
-		c.created(now, ev, fx)
+		c.writer.Created(now, ev, fx)
+	case step.EvExtended:
+		c.writer.Extended(ev)
 	case step.EvSynced:
 		c.synced(now, ev, fx)
 	case step.EvRead:
@@ -95,11 +97,6 @@ func (c *Core) Settle(now step.Time, fx *step.Effects) {
 	c.relay.Flush()
 	c.peers.Flush(c.consensus.Begun(), fx)
 	c.WatchSpares()
-}
-
-func (c *Core) created(now step.Time, ev step.Event, fx *step.Effects) {
-	c.writer.Created(now, ev, fx)
-	c.consensus.RetryHeld(now, fx)
 }
 
 func (c *Core) synced(now step.Time, ev step.Event, fx *step.Effects) {

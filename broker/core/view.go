@@ -206,3 +206,6 @@ func (c *Core) Quarantined() string { return c.Quarantine }
 
 // Stats returns a consistent snapshot of the statistics of the node and all of its topics.
 func (c *Core) Stats() *step.Stats { return c.stats("", "") }
+
+// IsDiskFull reports whether the last attempt to create the next journal file has failed.
+func (c *Core) IsDiskFull() bool { return c.writer.Why != "" }

@@ -278,6 +278,9 @@ func Stamp(kind uint8, payload []byte, log int64) {
 	}
 }
 
+// IsEntry reports whether a journal record of the given kind is an entry of a group's log.
+func IsEntry(kind uint8) bool { return kind < RecordCheckpoint || kind > RecordPages }
+
 // StoresMessages reports whether entries of the given kind add messages to a partition.
 func StoresMessages(kind uint8) bool {
 	return kind == KindPublish || kind == KindDeadLetter || kind == KindRedrive

@@ -43,6 +43,7 @@ const (
 	EvRequest                       // Request arrived.
 	EvTold                          // A frame, in Data, arrived from another node. Frames may be lost, delayed, duplicated or reordered. The caller may reuse Data after Step.
 	EvStop                          // A graceful stop was requested, with N ms for consumers to finish their messages. No new connections follow.
+	EvExtended                      // The FxWrite with this Token has completed, or has Failed.
 	EvReached                       // A connection to the peer Node succeeded at the address in Text. Reporting this is optional.
 	EvUpgraded                      // The FxUpgrade of Conn is complete, and resulted in Transport. A failure is reported as EvClosed.
 )
@@ -84,7 +85,9 @@ const (
 	// its start, and then reports EvCreated. The file must never exist under both names,
 	// nor under the new name without Data.
 	FxRecycle
-	FxWrite  // Write Data at Offset of File.
+	// FxWrite writes Data at Offset of File. A failure is fatal, unless the effect has a Token. The write then
+	// only lengthens the file with zeros, and reports EvExtended.
+	FxWrite
 	FxSync   // Make the writes to File durable, then report EvSynced.
 	FxRemove // Delete File.
 	FxRead   // Read N bytes at Offset of File, then report EvRead.

@@ -92,7 +92,11 @@ func (c *Consensus) admitNext(s *Replica, rule holdRule, fx *step.Effects) bool 
 			return false
 		}
 	}
-	if rule == holdToGather && s.Leads && c.writer.Gathers() {
+	if rule == holdToGather && s.Leads && !c.line.has(s.ID, c.Config.Node) && c.writer.Gathers() {
+		return false
+	}
+	if s.Leads && !c.mayAppend(s, c.Config.Node, s.Proposed.NextBytes()) {
+		c.watchLanes(s)
 		return false
 	}
 	c.Config.Guards.AddIf(guard.SmallEntryPassed, passing > 0)

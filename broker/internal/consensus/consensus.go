@@ -24,6 +24,7 @@ type Consensus struct {
 	queued   int64 // Bytes of the entries in c.queue that are not in the journal yet.
 	handed   int64 // Bytes of the entries just proposed to Raft that have not reached c.queue yet.
 
+	line      line
 	survey    survey
 	aside     aside
 	sweeping  sweeping
@@ -38,7 +39,7 @@ type Consensus struct {
 	appliedBytes uint64        // Payloads of all entries that this node has applied, in any group.
 	busiest      flow.Rate     // Highest rate at which one group applies the proposals of one node.
 	resumedAt    int64         // Monotonic time at which the node last resumed after a long pause. Messages received just after it may be stale.
-	awaitingFile []forward     // Forwarded proposals that wait for the next journal file, at most one per sender and group.
+	held         []*forward    // Forwarded proposals that this leader cannot accept yet, in the order of compareForwards.
 	copies       []state.Copy  // Scratch buffer for decoding fetched messages.
 }
 

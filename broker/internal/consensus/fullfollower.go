@@ -8,13 +8,48 @@ import (
 	"pestle/broker/step"
 )
 
-// A follower that cannot create its next journal file declines publishes (see hasRoomFor), and so
+// A follower that cannot create its next journal file declines publishes (see admitsAppend), and so
 // gets none of the later entries either.
 
 // FollowsWithFullDisk reports whether this node must not forward entries that add to a data group.
 // They would be committed, but the node might not learn that.
 func (c *Consensus) FollowsWithFullDisk(group uint32) bool {
 	return c.writer.Why != "" && group != 0 && c.peers.Exist() && !c.Replica(group).Leads
+}
+
+// adoption tracks a follower's wait for the first entry of its leader's term.
+type adoption struct {
+	waited int    // Consecutive ticks for which the node has had a full disk and has lacked that entry.
+	term   uint64 // The last term that the node has served without that entry.
+}
+
+// adoptTermIfFull lets a follower submit proposals to a new leader although it has no room for the messages before
+// that leader's first entry. Those proposals may be the ones that free the messages. It runs on every tick.
+//
+// The node cannot tell what became of the proposals that it submitted in earlier terms, so it gives up those that
+// must not be applied twice.
+func (c *Consensus) adoptTermIfFull(now step.Time, s *Replica, fx *step.Effects) {
+	if c.writer.Why == "" || s.ID == 0 || s.Serving != 0 || s.Lead == 0 || s.Lead == c.Config.Node {
+		s.adoption.waited = 0
+		return
+	}
+	s.adoption.waited++
+	if s.adoption.waited < needTicks {
+		return
+	}
+	for _, p := range slices.Clone(s.Proposed.All) {
+		isOnce := p.Kind == state.KindPublish || p.Kind == state.KindSetting || len(p.Waiting) > 0 && !p.Repeatable
+		if p.Term == 0 || !isOnce {
+			continue
+		}
+		waiting := p.Waiting
+		p.Waiting, p.Abandoned = nil, true
+		for _, w := range waiting {
+			w.Unknown(hiddenOutcomeText, fx)
+		}
+	}
+	s.adoption = adoption{term: s.Group.Status().Term}
+	c.updateLeader(now, s, fx)
 }
 
 // The first and the longest pause between two snapshots for a full follower, in ticks. Each snapshot

@@ -346,7 +346,7 @@ func (c *Consensus) fetchIfDue(s *Replica) {
 func (c *Consensus) placePiece(s *Replica, fx *step.Effects) bool {
 	a, w := s.Incoming, c.writer
 	x := a.pieces[0]
-	if !w.Fits(journal.RecordSize(len(x.payload)), 1) {
+	if !w.SparesHalfOfReserve(journal.RecordSize(len(x.payload)) + w.ForSnapshots) {
 		w.WantsFile = true
 		return false
 	}
@@ -400,7 +400,7 @@ const (
 	pieceShare      = 8   // A snapshot chunk is at most 1/pieceShare of a journal file, unless it is a single larger message.
 	piecePartitions = 256 // Maximum number of partitions whose messages are requested at once, unless the transfer pipelines.
 	fetchTicks      = 12  // Fewest ticks before an unanswered request is retried with another node.
-	roomTicks       = 400 // Ticks for which a snapshot chunk may wait for room in the journal.
+	roomTicks       = 120 // Ticks for which a snapshot chunk may wait for room in the journal.
 
 	// fetchAsks is how many times fetchTicks a snapshot chunk may go unanswered (about one
 	// minute) before this node also accepts a chunk in which message bodies are missing.

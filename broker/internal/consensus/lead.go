@@ -29,7 +29,7 @@ const (
 func (c *Consensus) updateLeader(now step.Time, s *Replica, fx *step.Effects) {
 	st := s.Group.Status()
 	open := uint64(0)
-	if st.Lead != 0 && s.appliedTerm == st.Term {
+	if st.Lead != 0 && (s.appliedTerm == st.Term || s.adoption.term == st.Term) {
 		open = st.Term
 	}
 	if s.Leads && (!st.Leader || open != s.Serving) {
@@ -86,7 +86,6 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 		c.leave("", fx)
 		return
 	}
-	c.RetryHeld(now, fx)
 	c.watchOwnLag()
 	c.peers.TickLinks()
 	for _, s := range c.Replicas {
@@ -104,6 +103,8 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 		c.fetchAgain(s, fx)
 		c.retryRepairs(s)
 		c.watchLaggards(s, fx)
+		c.resignIfStuck(s, fx)
+		c.adoptTermIfFull(now, s, fx)
 		if s.Leads {
 			c.tickLeader(s, fx)
 		} else if c.Hangs() > 0 && s.Group.Status().Leader { // The node was elected, but its first entry is stuck on the disk.

@@ -2,7 +2,6 @@ package consensus
 
 import (
 	"cmp"
-	"slices"
 
 	"pestle/broker/internal/guard"
 	"pestle/broker/internal/proposal"
@@ -20,7 +19,8 @@ import (
 //   - A proposal is submitted to the leader of a term only after the first entry of that
 //     term is applied here. A proposal that went to an earlier leader and has not been
 //     applied by then never will be, because an entry of a later term is already committed.
-//     It can therefore be resubmitted and still appears in the log only once.
+//     It can therefore be resubmitted and still appears in the log only once. A follower that
+//     has no room to get that far gives such proposals up instead; see adoptTermIfFull.
 //   - Proposals forwarded to another node carry sequence numbers. The leader accepts them
 //     only in order and only in the term for which they were sent. Resending is therefore
 //     harmless, and the proposals of one connection stay in order.
@@ -126,7 +126,7 @@ func (c *Consensus) Admits(group uint32, size int, essential bool) storage.Admis
 	if large := c.writer.AdmitsLarge(journal.RecordSize(size)); large != storage.Admitted {
 		return large
 	}
-	return c.writer.Admits(c.queued + c.handed + journal.RecordSize(size))
+	return c.writer.Admits(c.queued+c.handed+journal.RecordSize(size), c.carried)
 }
 
 // ReserveParts limits how often delivery progress is written while the disk is nearly full.
@@ -142,11 +142,18 @@ func (c *Consensus) quorumNeedsFullNode(s *Replica) bool {
 	return len(c.peers.Full) > 0 && 2*(1+c.peers.Others(s.Log.Conf.Voters, c.peers.Full)) <= len(s.Log.Conf.Voters)
 }
 
-// HandInAll submits the queued proposals of every group to the group's leader.
+// HandInAll submits the queued proposals of every group to the group's leader, and retries what other
+// nodes have sent and this node has held back.
 func (c *Consensus) HandInAll(fx *step.Effects) {
 	c.raiseLevel()
+	c.line.beginRound()
+	c.retryForwards(fx)
 	for _, s := range c.Replicas {
+		c.retryAppends(s, fx)
 		c.submit(s, holdToGather, fx)
+	}
+	if c.line.endRound() {
+		c.Progressed()
 	}
 }
 
@@ -191,7 +198,7 @@ func (c *Consensus) submitOne(s *Replica, p *proposal.Proposal, fx *step.Effects
 	}
 	switch c.Admits(s.ID, len(p.Payload), p.Essential) {
 	case storage.Wait:
-		c.writer.Await(fx)
+		c.awaitRoom(journal.RecordSize(len(p.Payload)), fx)
 		return false
 	case storage.Full:
 		s.Proposed.Remove(p.Ticket)
@@ -266,90 +273,6 @@ const (
 	resendTicks = 8       // Ticks for which a forwarded proposal waits for a response before it is resent.
 	resendBytes = 1 << 20 // Approximate limit on the bytes resent at once. The oldest proposals go first.
 )
-
-// handleForward handles a proposal forwarded by another node. It accepts the proposal only
-// if this node leads in the proposal's term and the proposal is next in sequence. The
-// sender already has the responses for all sequence numbers up to f.known.
-func (c *Consensus) handleForward(now step.Time, f forward, fx *step.Effects) {
-	from, seq, p := f.from, f.seq, f.Proposal
-	s := c.Replica(p.Group)
-	if s.Group == nil || !s.Leads || s.Serving != f.term {
-		return // The sender will learn of the new leader and resubmit.
-	}
-	if blocked := c.submit(s, holdForWindow, fx); blocked {
-		return // This node's own proposals go first: they may include delivery progress, which must stay in order.
-	}
-	t := s.Streams[from]
-	if t == nil {
-		t = &proposal.Taken{}
-		s.Streams[from] = t
-	}
-	switch {
-	case seq > t.Last+1:
-		return // An earlier proposal was lost and will be resent.
-	case seq <= t.Last:
-		fx.Point(step.PointForwardedTwice)
-		c.sendTaken(s, from, seq, t.RefusalOf(seq))
-		return
-	}
-	t.Forget(f.known)
-	refuse := func(why proposal.Refusal) {
-		t.RefuseWith(seq, why)
-		c.sendTaken(s, from, seq, why)
-	}
-	if err := c.checkForwarded(s, &p); err != nil {
-		fx.Warn("rejected an invalid forwarded proposal", step.Int("peer", from.node), step.Err(err))
-		refuse(proposal.Refusal{Text: "the node that leads refuses it: " + err.Error()})
-		return
-	}
-	switch c.Admits(p.Group, len(p.Payload), p.Essential) {
-	case storage.Wait:
-		c.writer.Await(fx)
-		c.holdUntilNextFile(f)
-		return
-	case storage.Full:
-		refuse(c.fullRefusal())
-		return
-	case storage.Admitted:
-	}
-	p.Kind, p.Payload = c.Meta.Overtaken(p.Kind, p.Payload)
-	data := replica.EncodeEntry(p.Kind, replica.Origin{Node: from.node, Life: from.incarnation, Ticket: p.Ticket}, p.Payload)
-	state.Stamp(p.Kind, data[len(data)-len(p.Payload):], s.Clock.At(now))
-	if s.Group.Propose(data) {
-		c.handed += journal.RecordSize(len(data))
-		t.Last = seq
-		c.sendTaken(s, from, seq, proposal.Refusal{})
-	}
-}
-
-// forward is a proposal received from another node.
-type forward struct {
-	proposal.Proposal
-	from             stream
-	term, seq, known uint64
-	held             bool // The payload is a copy, and no longer part of a frame.
-}
-
-// holdUntilNextFile queues a forwarded proposal until the next journal file exists. Relying
-// on the sender's retries could starve the proposal: each retry might find the file full.
-func (c *Consensus) holdUntilNextFile(f forward) {
-	same := func(other forward) bool { return other.from == f.from && other.Group == f.Group }
-	if !f.held {
-		f.Payload = slices.Clone(f.Payload) // The frame's buffer is reused.
-		f.held = true
-	}
-	c.awaitingFile = append(slices.DeleteFunc(c.awaitingFile, same), f)
-}
-
-// RetryHeld retries the forwarded proposals that wait for a new journal file. It also runs
-// on every tick, because the file may be a follower's.
-func (c *Consensus) RetryHeld(now step.Time, fx *step.Effects) {
-	kept := c.awaitingFile
-	c.awaitingFile = nil
-	for _, f := range kept {
-		c.handleForward(now, f, fx)
-	}
-}
 
 // handleForwardResponse handles the leader's response to a forwarded proposal. The refusal
 // is zero if the proposal was accepted.

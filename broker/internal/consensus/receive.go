@@ -11,7 +11,6 @@ import (
 	"pestle/broker/internal/codec"
 	"pestle/broker/internal/proposal"
 	"pestle/broker/internal/replica"
-	"pestle/broker/journal"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -121,7 +120,7 @@ func (c *Consensus) receiveItem(now step.Time, from uint64, kind byte, body []by
 		}
 		return c.receiveRaft(from, group, ns, d.In, fx)
 	case cluster.Forward:
-		return c.receiveForward(now, from, group, &d, fx)
+		return c.receiveForward(from, group, &d, fx)
 	case cluster.Taken, cluster.Refused:
 		c.receiveTaken(kind, group, &d, fx)
 	case cluster.Fetch:
@@ -154,6 +153,9 @@ func (c *Consensus) sendRaft(s *Replica, m *pb.Message, fx *step.Effects) {
 			fx.Point(step.PointVoteGranted)
 		}
 	case pb.MsgPreVote:
+		if c.abstains(s) {
+			return
+		}
 		fx.Point(step.PointPreVoteAsked)
 	case pb.MsgVote:
 		fx.Point(step.PointVoteAsked)
@@ -201,15 +203,8 @@ func (c *Consensus) receiveRaft(from uint64, group uint32, ns int64, body []byte
 		return nil
 	case pb.MsgApp:
 		s.commits.latest = m.GetCommit()
-		if !c.hasRoomFor(s, m) {
-			return nil
-		}
-		if len(m.GetEntries()) > 0 {
-			fx.Point(step.PointAppendReceived)
-			if s.appendArrivedAt == 0 {
-				s.appendArrivedAt = c.Now.Mono
-			}
-		}
+		c.receiveAppend(s, m, fx)
+		return nil
 	case pb.MsgTimeoutNow:
 		if c.Now.Mono < c.resumedAt+replica.ElectionTicks*c.Config.Tick && c.resumedAt != 0 {
 			return nil // This node just resumed from a pause, so the leadership transfer is probably stale and would cause a needless election.
@@ -247,40 +242,6 @@ func (s *Replica) hearClock(now step.Time, heartbeat *pb.Message, log int64) {
 	s.Clock.HearInTerm(now, log, term)
 }
 
-// hasRoomFor reports whether the journal has room for the entries in a leader's MsgApp. If
-// not, the caller drops the message as if it were lost.
-//
-// A node that cannot create its next journal file declines publishes that the other nodes
-// can commit without it. It keeps room for a snapshot, from which it learns which messages
-// are finished. Without that room, it could never free its disk.
-func (c *Consensus) hasRoomFor(s *Replica, m *pb.Message) bool {
-	if c.writer.Why == "" {
-		return true
-	}
-	size, publishes := c.queued+c.handed, false
-	for _, e := range m.GetEntries() {
-		size += journal.RecordSize(len(e.GetData()))
-		publishes = publishes || len(e.GetData()) > 0 && e.GetData()[0] == state.KindPublish
-	}
-	if !publishes || c.writer.Fits(size, 2) {
-		c.handed = size - c.queued
-		return true
-	}
-	if m.GetIndex() > s.Log.Last() && c.queued+c.handed == 0 {
-		return true // Raft will reject the append, because earlier entries are missing.
-	}
-	if s.declinedCommit != m.GetCommit() {
-		s.declinedCommit, s.declinedSince = m.GetCommit(), c.Ticks
-	}
-	last := m.GetEntries()[len(m.GetEntries())-1].GetIndex()
-	return last > s.declinedCommit && c.Ticks-s.declinedSince >= needTicks && c.writer.Fits(size, 0)
-}
-
-// needTicks is how long the commit index must stall before a nearly full follower accepts
-// publishes that it has declined. The stall shows that the other nodes have no majority
-// without it.
-const needTicks = 20
-
 // forwardStream returns the stream of the proposals that this node forwards to a group's leader.
 func (s *Replica) forwardStream() cluster.Stream {
 	return cluster.Stream{Kind: cluster.Forward, Group: s.ID}
@@ -295,13 +256,13 @@ func (c *Consensus) sendForward(s *Replica, p *proposal.Proposal) {
 	})
 }
 
-func (c *Consensus) receiveForward(now step.Time, from uint64, group uint32, d *codec.Decoder, fx *step.Effects) error {
+func (c *Consensus) receiveForward(from uint64, group uint32, d *codec.Decoder, fx *step.Effects) error {
 	f := forward{term: d.Uint(), seq: d.Uint(), known: d.Uint(), from: stream{from, d.Fixed64()}}
 	f.Proposal = proposal.Proposal{Group: group, Ticket: d.Uint(), Kind: d.Byte(), Essential: d.Byte() != 0}
 	if d.Err != nil {
 		return d.Err
 	}
 	f.Payload = d.In
-	c.handleForward(now, f, fx)
+	c.handleForward(&f, fx)
 	return nil
 }

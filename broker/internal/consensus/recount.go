@@ -42,8 +42,11 @@ func (c *Consensus) Miscounted() string {
 // Leftover describes something that the groups still hold, or returns "". It must return ""
 // soon after the cluster has no clients and no topics.
 func (c *Consensus) Leftover() string {
-	if len(c.queue)+len(c.unsynced)+len(c.awaitingFile) > 0 {
-		return fmt.Sprintf("%d appends wait for the journal, %d for a sync, and %d forwarded proposals for a file", len(c.queue), len(c.unsynced), len(c.awaitingFile))
+	if len(c.queue)+len(c.unsynced)+len(c.held) > 0 {
+		return fmt.Sprintf("%d appends wait for the journal, %d for a sync, and %d forwarded proposals for their turn", len(c.queue), len(c.unsynced), len(c.held))
+	}
+	if len(c.line.waiting) > 0 {
+		return fmt.Sprintf("%d proposers wait for earlier entries to be committed", len(c.line.waiting))
 	}
 	for _, s := range c.Replicas {
 		switch {
@@ -51,6 +54,8 @@ func (c *Consensus) Leftover() string {
 			return fmt.Sprintf("group %d has %d pending proposals, the first of kind %d", s.ID, len(s.Proposed.All), s.Proposed.All[0].Kind)
 		case s.Proposed.InLanes() > 0 || s.admission.reserved != 0:
 			return fmt.Sprintf("group %d has %d publishes or claims in lanes, and %d reserved bytes", s.ID, s.Proposed.InLanes(), s.admission.reserved)
+		case len(s.early) > 0:
+			return fmt.Sprintf("group %d holds %d appends until the journal has room", s.ID, len(s.early))
 		case s.Incoming != nil:
 			return fmt.Sprintf("group %d is fetching a snapshot", s.ID)
 		case len(s.laggards)+len(s.repairs) > 0:

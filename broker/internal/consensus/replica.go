@@ -31,7 +31,8 @@ type Replica struct {
 
 	Lead uint64 // ID of the leader; 0 if none is known.
 	// Serving is the leader's term once the first entry of that term is applied here, and 0
-	// otherwise. After that entry, no entry of an earlier term can be applied.
+	// otherwise. After that entry, no entry of an earlier term can be applied. A follower with a full disk
+	// may serve a term sooner; see adoptTermIfFull.
 	Serving     uint64
 	lastServing uint64 // Most recent non-zero value of Serving.
 	Leads       bool   // This node is the leader and has applied the first entry of its term.
@@ -49,6 +50,9 @@ type Replica struct {
 	probe           proposal.Probe
 	appendArrivedAt int64 // Monotonic time at which the oldest unacknowledged entries arrived; 0 if there are none.
 
+	early          []*pb.Message // Appends from the leader that wait for the next journal file, oldest first.
+	adoption       adoption
+	resignation    resignation
 	relief         relief
 	room           snapshotRoom
 	declinedCommit uint64 // The leader's commit index when this node last declined entries for lack of disk space.
@@ -181,7 +185,7 @@ func (c *Consensus) trimLimit(s *Replica) uint64 {
 	hasRoom := s.Log.Size() <= c.logLimit(s)
 	c.Config.Guards.AddIf(guard.CatchUpBytes, !hasRoom)
 	for _, p := range s.Group.Peers() {
-		has, usesLog := p.Match, p.Match >= base && !c.peers.IsFull(p.Node) // a full follower needs a snapshot; see hasRoomFor
+		has, usesLog := p.Match, p.Match >= base && !c.peers.IsFull(p.Node) // a full follower needs a snapshot; see admitsAppend
 		if u := s.laggards[p.Node]; u != nil {
 			has, usesLog = max(has, u.index), true
 		}
@@ -444,7 +448,11 @@ func (c *Consensus) Write(now step.Time, fx *step.Effects) (released bool) {
 	c.recordCommits()
 	released = c.place(fx)
 	c.placePieces(fx)
+	batch := c.writer.Batch
 	c.writer.Write(now, len(c.queue) > 0, !released, fx)
+	if c.writer.Batch != batch && len(c.line.waiting) > 0 {
+		c.Progressed() // The journal has less room now, so the first in line may have to give way.
+	}
 	return released
 }
 

@@ -88,10 +88,10 @@ func (c *Consensus) takeRoomForSnapshot(s *Replica, size int64) bool {
 	const commitRecord = journal.BatchHeaderSize + journal.RecordHeaderSize + hardSize
 	w := c.writer
 	size += int64(2+len(c.Replicas)) * commitRecord // two surround the snapshot, and the others free a file
-	if w.Fits(size+w.ForSnapshots, 0) || s.ID == 0 && w.Fits(size, 0) {
+	if w.Fits(size+w.ForSnapshots) || s.ID == 0 && w.Fits(size) {
 		return true
 	}
-	if s.room.bytes == 0 || !w.Fits(size+w.ForSnapshots-int64(s.room.bytes), 0) || !c.freesOldestFile(s) {
+	if s.room.bytes == 0 || !w.Fits(size+w.ForSnapshots-int64(s.room.bytes)) || !c.freesOldestFile(s) {
 		return false
 	}
 	s.room = snapshotRoom{spentIn: w.Current().Seq}

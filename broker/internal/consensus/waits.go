@@ -21,6 +21,9 @@ func (c *Consensus) ReportWaits(report func(waits.Wait)) {
 			w.NeedsRoom = c.LacksRoom(s.ID)
 			report(w)
 		}
+		if len(s.early) > 0 {
+			report(waits.ForRoom("the journal to have room for an append", s.early[0]))
+		}
 		if s.confUnrecorded {
 			report(waits.ForRoom("the journal to take a membership change", s))
 		}

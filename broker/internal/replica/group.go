@@ -151,14 +151,23 @@ func (g *Group) Respond(m *pb.Message) { g.guard(func() { _ = g.node.Step(m) }) 
 // One entry may cross the limit on uncommitted bytes. Raft's own limit accepts only what fits,
 // so a stream of small entries could keep a large one out forever.
 func (g *Group) Propose(data []byte) (ok bool) {
-	if g.uncommitted >= cmp.Or(g.cfg.MaxUncommitted, maxUncommitted) {
-		g.cfg.Guards.Add(guard.MaxUncommitted)
+	if g.isAtLimit() {
 		return false
 	}
 	if g.guard(func() { ok = g.node.Propose(data) == nil }); ok {
 		g.uncommitted += len(data)
 	}
 	return ok
+}
+
+// TakesProposals reports whether the leader is below its limit on uncommitted bytes, and is not transferring
+// its leadership. It spares the caller from encoding an entry that Propose would not accept.
+func (g *Group) TakesProposals() bool {
+	return !g.isAtLimit() && g.node.BasicStatus().LeadTransferee == 0
+}
+
+func (g *Group) isAtLimit() bool {
+	return g.cfg.Guards.AddIf(guard.MaxUncommitted, g.uncommitted >= cmp.Or(g.cfg.MaxUncommitted, maxUncommitted))
 }
 
 // Uncommitted returns the bytes of this leader's proposals that have not been applied.
@@ -186,6 +195,12 @@ func (g *Group) ProposeConf(change pb.ConfChangeType, node uint64) (ok bool) {
 
 // Transfer starts a leadership transfer to another node.
 func (g *Group) Transfer(to uint64) { g.guard(func() { g.node.TransferLeader(to) }) }
+
+// Resign makes the leader a follower without a leader. Raft has no call for that, so it is told that the
+// given member has a later term.
+func (g *Group) Resign(member uint64) {
+	g.Step(&pb.Message{Type: pb.MsgHeartbeatResp.Enum(), From: new(member), To: new(g.cfg.Node), Term: new(g.node.BasicStatus().GetTerm() + 1)})
+}
 
 // SnapshotFailed tells Raft that a node will not receive the snapshot that was sent to it.
 func (g *Group) SnapshotFailed(node uint64) {

@@ -158,6 +158,11 @@ func (l *Log) Settled() (index uint64) {
 	return index
 }
 
+// After returns the entries after an index. The caller must not change them.
+func (l *Log) After(index uint64) []*pb.Entry {
+	return l.entries[min(max(index, l.base), l.Last())-l.base:]
+}
+
 // Size returns the approximate memory used by the entries, in bytes.
 func (l *Log) Size() int64 { return l.size }
 

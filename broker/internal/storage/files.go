@@ -49,16 +49,25 @@ func (w *Writer) Create(fx *step.Effects) {
 		return
 	}
 	w.creating = w.Token()
-	w.pendingFile = &File{Seq: w.Current().Seq + 1, Size: w.nextSize() + w.expected.size()}
+	w.pendingFile = &File{Seq: w.Current().Seq + 1, Size: max(w.nextSize()+w.expected.size(), w.roundUp(w.expected.least))}
 	fx.Add(step.Effect{Kind: step.FxCreate, File: w.pendingFile.Seq, N: w.pendingFile.Size, Token: w.creating})
 }
 
-// nextSize returns the size of the next file, which allows for a checkpoint twice as large
-// as the current one. The size is rounded up, so that a retired file can be recycled even
-// if the checkpoint has grown a little.
+// nextSize returns the size of the next file, which allows for a state twice as large as the current one.
+// The entries that a file repeats count only as far as they have left less than a quarter of the current file,
+// and not on a full disk.
 func (w *Writer) nextSize() int64 {
+	size := w.Config.FileSize + 2*w.stateLen()
+	if !w.diskFull() {
+		size += max(0, w.carriedLen-w.Config.FileSize*3/4)
+	}
+	return w.roundUp(size)
+}
+
+// roundUp rounds the size of a file up, so that a retired file can be recycled even if the state has grown a little.
+func (w *Writer) roundUp(size int64) int64 {
 	stride := w.Config.FileSize / sizeSteps
-	return (w.Config.FileSize + 2*w.checkpointLen + stride - 1) / stride * stride
+	return (size + stride - 1) / stride * stride
 }
 
 // recycle reuses an old journal file that is no longer needed as the next file, which
@@ -93,6 +102,7 @@ func (w *Writer) Created(now step.Time, ev step.Event, fx *step.Effects) {
 			fx.Error("cannot create the next journal file; publishes are refused once they would use the space reserved for recovery", step.String("error", ev.Text))
 		}
 		w.Why = ev.Text
+		w.extendIfSpent(fx)
 		w.Deadlines.Set(&w.retry, now.Mono+createRetry, createTimer{w})
 		return
 	}
@@ -142,14 +152,14 @@ func (w *Writer) Retire(fx *step.Effects) {
 }
 
 // canRecycle reports whether an obsolete journal file has about the right size to be reused
-// as the next file. On a full disk a smaller file is accepted, because another process
-// might take the space that removing it would free.
+// as the next file. On a full disk a smaller or larger file is accepted, because another
+// process might take the space that removing it would free.
 func (w *Writer) canRecycle(f *File) bool {
-	least := w.nextSize()
-	if w.Why != "" {
-		least -= w.Config.FileSize / 4
+	usual := w.nextSize()
+	if w.diskFull() {
+		return usual-w.Config.FileSize/4 <= f.Size && f.Size <= 2*usual
 	}
-	return least <= f.Size && f.Size <= 2*w.nextSize()
+	return usual <= f.Size && f.Size <= usual+w.Config.FileSize/4
 }
 
 // dropRecyclable removes the file that was kept for recycling, if there is one.

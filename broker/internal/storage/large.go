@@ -29,7 +29,10 @@ func (w *Writer) AdmitsLarge(size int64) Admission {
 
 // expectedRecords holds the sizes of the large records that wait for the next file, or 0.
 // Compaction gets room of its own, because a stream of publishes would otherwise take it all.
-type expectedRecords struct{ entry, move int64 }
+type expectedRecords struct {
+	entry, move int64
+	least       int64 // the least size of the next file; see AwaitRoom
+}
 
 func (x expectedRecords) size() int64 { return x.entry + x.move }
 
@@ -58,10 +61,11 @@ func (w *Writer) expect(size int64) {
 
 // dropSmallFiles removes the prepared files that are too small for the expected record.
 func (w *Writer) dropSmallFiles(fx *step.Effects) {
-	if w.recyclable != nil && w.recyclable.Size < w.expected.size() {
+	least := max(w.expected.size(), w.expected.least)
+	if w.recyclable != nil && w.recyclable.Size < least {
 		w.dropRecyclable(fx)
 	}
-	if w.next != nil && w.next.Size < w.expected.size() && !w.sealing {
+	if w.next != nil && w.next.Size < least && !w.sealing {
 		fx.Add(step.Effect{Kind: step.FxRemove, File: w.next.Seq})
 		w.next = nil
 	}

@@ -10,7 +10,7 @@ import (
 
 // These fields are not totals. Times: Writer.syncStarted, Writer.logBase, Writer.monoBase,
 // Writer.wallBase, compaction.since. Reset with each file or round: Writer.At,
-// Writer.checkpointLen, compaction.todo, compaction.size, compaction.traffic, compaction.tries.
+// Writer.checkpointLen, Writer.carriedLen, File.extended, compaction.todo, compaction.size, compaction.traffic, compaction.tries.
 // Measured every second: Writer.ForSnapshots. Set for each entry: Writer.entrySize.
 
 // Miscounted checks the Writer's running totals against a recount of the given indexes,

@@ -18,9 +18,12 @@ func (w *Writer) Found(file uint64, size int64, batches []journal.Batch) error {
 		}
 	}
 	w.Files = append(w.Files, &File{Seq: file, Size: size})
-	w.checkpointLen = 0
+	w.checkpointLen, w.carriedLen = 0, 0
 	for _, r := range batches[0].Records {
 		w.checkpointLen += journal.RecordSize(len(r.Payload))
+		if state.IsEntry(r.Kind) {
+			w.carriedLen += journal.RecordSize(len(r.Payload))
+		}
 	}
 	w.marked = len(batches[len(batches)-1].Records) == 0
 	return nil

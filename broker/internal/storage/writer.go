@@ -24,13 +24,14 @@ const (
 
 // File is one file of this node's journal.
 type File struct {
-	Seq   uint64 // sequence number of the file
-	salt  uint64 // random value included in the file's checksums; see package journal
-	Size  int64  // allocated size in bytes; writing past it grows the file
-	Live  int64  // number of stored messages whose body is in this file
-	bytes int64  // approximate total size of those bodies
-	noted bool   // the groups' commit indexes were written to the journal after Live last dropped to 0
-	freed uint64 // batch that must be durable before the file is removed; valid only if f.noted is set
+	Seq      uint64 // sequence number of the file
+	salt     uint64 // random value included in the file's checksums; see package journal
+	Size     int64  // allocated size in bytes; writing past it grows the file
+	Live     int64  // number of stored messages whose body is in this file
+	bytes    int64  // approximate total size of those bodies
+	extended int64  // bytes by which this process has lengthened the file on a full disk
+	noted    bool   // the groups' commit indexes were written to the journal after Live last dropped to 0
+	freed    uint64 // batch that must be durable before the file is removed; valid only if f.noted is set
 }
 
 // Writer appends batches to the journal and manages its files. It creates the next file in
@@ -68,6 +69,7 @@ type Writer struct {
 	pendingFile  *File  // file that is being created or recycled
 	expected     expectedRecords
 	oversize     oversize
+	extension    extension
 	retry        step.Deadline
 	blockedSince int64 // monotonic time since when records have been waiting for the next file, or 0
 
@@ -88,6 +90,7 @@ type Writer struct {
 	entry     *index.Lender // that entry, once the cache has borrowed from it
 
 	checkpointLen int64 // size in bytes of the checkpoint at the start of the current file
+	carriedLen    int64 // bytes of that checkpoint that repeat entries which were not applied yet
 
 	reads      map[uint64]func(step.Event, *step.Effects) // callbacks of the outstanding disk reads, by request ID
 	spare      *Fetch                                     // released Fetch whose buffers NewFetch reuses, or nil
@@ -431,6 +434,9 @@ func (w *Writer) IsEmpty() bool { return w.At == journal.FileHeaderSize }
 // files.
 func (w *Writer) PutHead(r journal.Record) journal.Position {
 	w.checkpointLen = r.Size() + max(w.openLen, journal.BatchHeaderSize)
+	if state.IsEntry(r.Kind) {
+		w.carriedLen += r.Size()
+	}
 	where, ok := w.Put(r)
 	if !ok {
 		panic("storage: a fresh journal file has no room")
@@ -480,6 +486,7 @@ func (w *Writer) Write(now step.Time, waits, settled bool, fx *step.Effects) {
 // writeBuffered implements Write for Memory durability, which normally writes a batch only
 // once it is large.
 func (w *Writer) writeBuffered(now step.Time, waits, settled bool, fx *step.Effects) {
+	w.CreateAhead(fx) // No sync may come before the file is needed, and a leader waits for a follower that is Short.
 	if len(w.open) > 0 && (waits || w.urgent || w.Stopping != step.Serving || w.openLen >= memoryGather) {
 		w.write(now, fx)
 	}
@@ -532,51 +539,12 @@ func (w *Writer) Short() bool {
 	return w.next == nil && w.Room() < 2*w.reserve()+w.MoveRoom()+w.ForSnapshots
 }
 
-// Fits reports whether the journal has room for size bytes received from another node. It
-// always has, unless the next journal file cannot be created (for example, on a full disk).
-// In that case the write must leave halves/2 of the current file's emergency reserve free:
-// none of it for 0, half for 1, and for 2 all of it plus the room that compaction needs.
-// For 1 and 2, it must also leave ForSnapshots.
-func (w *Writer) Fits(size, halves int64) bool {
-	keep := halves * w.reserve() / 2
-	if halves >= 1 {
-		keep += w.ForSnapshots
-	}
-	if halves >= 2 {
-		keep += w.MoveRoom()
-	}
-	return w.next != nil || w.Why == "" || w.Room()-size >= keep
-}
-
-// Admission says whether the journal can accept a record now, later or not at all.
-type Admission uint8
-
-// The results of Writer.Admits.
-const (
-	Admitted Admission = iota
-	Wait               // no room until the next file has been created
-	Full               // no room, and the next file cannot be created
-)
-
-// Admits returns whether the journal has room for size bytes of records without using the
-// space that is reserved for a full disk. Records that free messages may use that space,
-// and need no such check.
-func (w *Writer) Admits(size int64) Admission {
-	switch {
-	case w.next != nil || w.Room()-size >= w.reserve()+w.MoveRoom()+w.ForSnapshots:
-		return Admitted
-	case w.Why != "":
-		return Full
-	}
-	return Wait
-}
-
 // enter makes f the current file, and writes and syncs its header. The header must be
 // durable before anything else is written to the file.
 func (w *Writer) enter(f *File, fx *step.Effects) {
 	f.salt = w.Config.Salt
 	w.Files = append(w.Files, f)
-	w.At, w.checkpointLen = journal.FileHeaderSize, 0
+	w.At, w.checkpointLen, w.carriedLen = journal.FileHeaderSize, 0, 0
 	fx.Add(step.Effect{Kind: step.FxWrite, File: f.Seq, Data: w.header(f)})
 	w.syncing, w.syncStarted = w.Token(), w.Now.Mono
 	w.syncUpTo, w.syncBatch = w.durable, w.Batch-1

@@ -183,6 +183,9 @@ func (d *Disk) execute(e *step.Effect) Done {
 	case step.FxSync:
 		return newDone(step.EvSynced, e, nil, d.sync(e.File))
 	case step.FxWrite:
+		if e.Token != 0 {
+			return newDone(step.EvExtended, e, nil, d.Write(e.File, e.Offset, e.Data))
+		}
 		return Done{Written: e.Data, Shared: e.Shared, Fault: d.Write(e.File, e.Offset, e.Data)}
 	default:
 		return Done{Fault: d.remove(e.File)}
