@@ -44,28 +44,40 @@ step_race_ring0() {
 	PESTLE_TEST_FULL=1 go test -count 1 -vet off -race -run '^TestHashes$' ./sim
 }
 
+# first_seed prints the first seed of the campaigns. Each commit gets other seeds, so that a fault which
+# a fixed set misses shows sooner or later. The same commit and PESTLE_CI_SEED give the same seeds.
+first_seed() {
+	local commit
+	commit=$(git rev-parse HEAD)
+	echo $((16#${commit:0:7} * 1000 + PESTLE_CI_SEED))
+}
+
 # search NAME SEEDS runs a campaign of a scenario whose seeds draw their own faults. In a few seeds these
 # meet nothing, so the gate decides: no run may fail, and at most 5 % may be inconclusive.
 search() {
-	local name=$1 seeds=$2 code=0
+	local name=$1 seeds=$2 code=0 first
+	first=$(first_seed)
+	echo "$name: seeds $first to $((first + seeds - 1))"
 	timeout --foreground --kill-after 30 "$run_limit" \
-		"$pestle" campaign "scenarios/$name.yaml" --seeds "$seeds" --from "$PESTLE_CI_SEED" --out "$tmp/$name" </dev/null || code=$?
+		"$pestle" campaign "scenarios/$name.yaml" --seeds "$seeds" --from "$first" --out "$tmp/$name" </dev/null || code=$?
 	((code == 0 || code == 3)) || return "$code"
 	echo 'targets: [{kind: pestle, seeds: 1, max_inconclusive: 5%, properties: [no-data-loss]}]' >"$tmp/search.yaml"
 	expect 0 "$pestle" gate --policy "$tmp/search.yaml" "$tmp/$name" --out "$tmp/$name-gate"
 }
 
-step campaigns 'simulated campaigns: 200 seeds of hunt, 100 of swarm, 60 of everything, 5 of each other scenario'
+step campaigns 'simulated campaigns: 200 seeds of hunt, 100 of swarm, 60 of everything, 5 of each other scenario; the commit chooses the seeds'
 step_campaigns() {
-	local file name run_limit=2400
+	local file name first run_limit=2400
 	need_pestle
+	first=$(first_seed)
+	echo "the seeds begin at $first, which follows from the commit $(git rev-parse --short HEAD) and PESTLE_CI_SEED=$PESTLE_CI_SEED"
 	search hunt 200
 	search swarm 100
 	search everything 60
 	for file in scenarios/*.yaml; do
 		name=$(basename "$file" .yaml)
 		case $name in first-light | hunt* | swarm | everything | over-http | discovery | neighbours* | upgrade) continue ;; esac
-		expect 0 "$pestle" campaign "$file" --world sim --seeds 5 --from "$PESTLE_CI_SEED" --out "$tmp/cluster-$name"
+		expect 0 "$pestle" campaign "$file" --world sim --seeds 5 --from "$first" --out "$tmp/cluster-$name"
 	done
 }
 
