@@ -70,6 +70,8 @@ func declareInvariants() declaration {
 			{Invariants, "overload-recovery", "104e19d1", nil, "overload-recovery"},
 			{Invariants, "overload-stable", "6ce83020", nil, "overload-stable"},
 			{Invariants, "overload-throughput", "eda412fc", nil, "overload-throughput"},
+			{Invariants, "frees-space", "27460cb0", nil, "frees-space"},
+			{Invariants, "file-size", "63dbcc7c", nil, "file-size"},
 		},
 		counters: []Counter{
 			{Invariants, "brokers-measured", "brokers checked for leaked descriptors and disk space", "broker checked for leaked descriptors and disk space"},
@@ -147,6 +149,8 @@ func DescribeInvariant(name string) string {
 		"entry-effect":        "a log entry changed a topic or channel differently than specified",
 		"failures":            "a failed message was retried or given up against its channel's policy",
 		"fair-share":          "a client or channel that had credit got no messages while others were served",
+		"file-size":           "a journal file was much larger than configured",
+		"frees-space":         "a cluster with full disks could not free its messages, or took no publishes afterwards",
 		"in-turn":             "a message was delivered or dropped out of turn",
 		"leases":              "a message's lease ended at the wrong time, or an answer was wrongly accepted or refused",
 		"let-go":              "a broker kept messages that no channel needs any more",

@@ -220,6 +220,7 @@ func features() []feature {
 		})},
 		burstsFeature(),
 		overloadFeature(),
+		fullDisksFeature(),
 	}, append(simulationFeatures(), sideTopicFeatures()...)...)
 }
 

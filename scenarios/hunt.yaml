@@ -8,5 +8,6 @@ mix:
   - {scenario: hunt-dense, weight: 10}
   - {scenario: hunt-members, weight: 12}
   - {scenario: hunt-overload, weight: 8}
+  - {scenario: hunt-full-disks, weight: 4}
   - {scenario: swarm, weight: 3}
   - {scenario: everything, weight: 1}

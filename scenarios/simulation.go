@@ -50,6 +50,8 @@ type Simulation struct {
 	WrongStarts bool `json:"wrong_starts,omitempty"`
 	// Overload offers the cluster more than it can take. nil omits that check.
 	Overload *Overload `json:"overload,omitempty"`
+	// FullDisks fills the disks of all brokers, and frees them again. nil omits that check.
+	FullDisks *FullDisks `json:"full_disks,omitempty"`
 }
 
 const (
@@ -253,7 +255,7 @@ func drawOrigins(r *random.Stream, p *Plan) {
 
 // HasEpilogue reports whether any check of the epilogue is selected.
 func (s Simulation) HasEpilogue() bool {
-	return s.Limits || s.LongWaits > 0 || s.WrongStarts || s.Overload != nil
+	return s.Limits || s.LongWaits > 0 || s.WrongStarts || s.Overload != nil || s.FullDisks != nil
 }
 
 func (s Simulation) isSet() bool {
@@ -327,6 +329,9 @@ func (s Simulation) describe(b *strings.Builder) {
 	}
 	if s.Overload != nil {
 		fmt.Fprintf(b, "overload  %s\n", s.Overload)
+	}
+	if s.FullDisks != nil {
+		fmt.Fprintf(b, "fill      %s\n", s.FullDisks)
 	}
 }
 

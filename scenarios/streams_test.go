@@ -14,7 +14,7 @@ const (
 		stalled-uploads unread-backlog large-messages huge-messages stragglers long-deferrals far-deferrals silence patience work
 		touches late-answers again credit breaks hang-ups slow-readers absent-consumers backlog late-channels operators
 		maintenance runbooks ephemeral small-files uneven-nodes slow-disks slow-reconnects
-		bursts overload tiny-thresholds tiny-capacities old-cluster limits long-waits wrong-starts one-broker aimed-requests slow-reads peer-streams disk-throughput
+		bursts overload full-disks tiny-thresholds tiny-capacities old-cluster limits long-waits wrong-starts one-broker aimed-requests slow-reads peer-streams disk-throughput
 		poison-messages mass-requeue redrive rebalance replay expiry side-topics drawn-topics`
 	pinnedKeyStreams = `knobs.file_size=file_size knobs.cache=cache knobs.log=log network.latency=latency
 		network.spread=spread network.asymmetry=asymmetry network.slower_by=slower_by producer.interval=rate

@@ -57,6 +57,11 @@ func (p Plan) Validate() error {
 			return fmt.Errorf("simulation: overload: %w", err)
 		}
 	}
+	if f := p.Simulation.FullDisks; f != nil {
+		if err := f.validate(p); err != nil {
+			return fmt.Errorf("simulation: full_disks: %w", err)
+		}
+	}
 	if p.Network != nil {
 		if err := inBounds(bounds, "network", p.Network); err != nil {
 			return fmt.Errorf("network: %w", err)
@@ -173,7 +178,7 @@ func validTarget(t Target, bounds form.Table) error {
 		return err
 	}
 	if t.Knobs != nil {
-		if err := firstError(inBounds(bounds, "knobs", t.Knobs), inRange("groups", t.Knobs.Groups, 0, maxGroups)); err != nil {
+		if err := firstError(inBounds(bounds, "knobs", t.Knobs), inRange("groups", t.Knobs.Groups, 0, maxFilledGroups)); err != nil {
 			return fmt.Errorf("knobs: %w", err)
 		}
 	}

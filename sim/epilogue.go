@@ -98,6 +98,9 @@ func (w *world) runEpilogue() {
 	if s.Overload != nil {
 		e.checkOverload()
 	}
+	if s.FullDisks != nil {
+		e.checkFullDisks()
+	}
 }
 
 // configure applies the settings of the epilogue, if it has begun.

@@ -23,7 +23,7 @@ const (
 // default maximum size are expensive to simulate, so most runs have a lower limit.
 func (e *epilogue) drawLimits() nsq.Limits {
 	l := nsq.DefaultLimits()
-	if !e.draws.Permille(50) && e.plan.Simulation.Overload == nil {
+	if !e.draws.Permille(50) && e.plan.Simulation.Overload == nil && e.plan.Simulation.FullDisks == nil {
 		l.MaxMessageSize = e.draws.Between(1, 4) << e.draws.Between(10, 15)
 		l.MaxBodySize = l.MaxMessageSize * e.draws.Between(2, 3)
 	}

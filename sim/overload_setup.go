@@ -4,11 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/broker/step"
 	"pestle/scenarios"
 	"pestle/sim/internal/network"
 	"pestle/sim/internal/overload"
-	"pestle/sim/internal/simhttp"
 )
 
 const (
@@ -56,21 +54,6 @@ func (r *overloadRun) modestRate() int64 {
 	others := slices.DeleteFunc(slices.Clone(r.Loud), func(group int) bool { return group == 1 })
 	groups := 1 + len(slices.Compact(slices.Sorted(slices.Values(others))))
 	return r.capacity() / int64(groups) / (r.flows() - int64(len(others))) / 2
-}
-
-// ask sends an HTTP request to a broker, and waits for its success.
-func (r *overloadRun) ask(target, body string) {
-	var response *simhttp.Response
-	r.submit(r.now(), &request{
-		http: &simhttp.Request{Method: "POST", Target: target, Body: []byte(body)}, asked: &step.Request{}, broker: r.members[0].process,
-		answered: func(got simhttp.Response) { response = &got },
-	})
-	switch {
-	case !r.await(epiloguePatience, func() bool { return response != nil }):
-		r.violate(r.members[0].name, "%s did not answer POST %s although no fault was active", r.members[0].name, target)
-	case response.Status != statusOK:
-		r.violate(r.members[0].name, "%s refused POST %s although no fault was active: %s", r.members[0].name, target, response.Body)
-	}
 }
 
 // addTopic creates a topic in a group. The brokers place topics in turn, so it creates and deletes

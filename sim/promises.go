@@ -97,7 +97,7 @@ func (b *broker) checkPromises(now int64) {
 	if w.breach == nil && now >= w.nextAudit && b.core.TakesPart() {
 		w.nextAudit = now + auditEvery
 		b.world.promises.tracker.Overloaded = b.epilogue != nil && b.epilogue.loaded
-		w.breach = w.observer.Audit(!b.isFlooded() && !slices.ContainsFunc(b.active, func(f faults.Fault) bool {
+		w.breach = w.observer.Audit(!b.isFlooded() && !b.disk.IsLimited() && !slices.ContainsFunc(b.active, func(f faults.Fault) bool {
 			spec, _ := faults.Find(f.Kind)
 			return f.Target == b.name && spec.Class != faults.OfNetwork && spec.Class != faults.OfClock
 		}))

@@ -445,6 +445,9 @@ func (w *world) healthyWith(leader, b *broker) bool { return w.healthyExcept("",
 
 // healthyExcept is like healthyWith, but ignores one kind of fault.
 func (w *world) healthyExcept(ignored faults.Kind, leader, b *broker) bool {
+	if ignored != faults.DiskFull && b.disk.IsLimited() {
+		return false
+	}
 	return b.ready && b.core.TakesPart() && !slices.ContainsFunc(w.active, func(f faults.Fault) bool {
 		spec, _ := faults.Find(f.Kind)
 		affects := spec.Class != faults.OfNetwork && f.Target == b.name || f.Hits(leader.name, b.name) || f.Hits(b.name, leader.name)

@@ -13,6 +13,7 @@ import (
 func (s *search) simplifySimulation(ctx context.Context) {
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.WrongStarts = false })
 	s.simplifyOverload(ctx)
+	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.FullDisks = nil })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.OneBroker = false })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.AimedRequests = false })
 	s.edit(ctx, func(p *scenarios.Plan) { p.Simulation.ReadTime = 0 })

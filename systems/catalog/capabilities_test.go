@@ -120,7 +120,7 @@ var featureProbes = map[string]probe{
 
 	"no-heartbeats":   mutes,
 	"poison-messages": takesKnobs, "mass-requeue": takesKnobs, "redrive": takesKnobs, "rebalance": takesKnobs, "replay": takesKnobs, "expiry": takesKnobs, "side-topics": takesKnobs, "drawn-topics": takesKnobs,
-	"peer-streams": takesKnobs, "disk-throughput": takesKnobs, "overload": takesKnobs,
+	"peer-streams": takesKnobs, "disk-throughput": takesKnobs, "overload": takesKnobs, "full-disks": takesKnobs,
 	"aimed-requests": takesKnobs, "slow-reads": takesKnobs, "near-limits": takesKnobs, "tenants": takesKnobs, "small-files": takesKnobs, "uneven-nodes": takesKnobs, "slow-disks": takesKnobs,
 	"tiny-thresholds": takesKnobs, "tiny-capacities": takesKnobs, "old-cluster": takesKnobs, "limits": takesKnobs, "long-waits": takesKnobs, "wrong-starts": takesKnobs, "one-broker": takesKnobs, "bursts": takesKnobs,
 	"neighbours": implements[systems.Shared], "stalled-uploads": implements[systems.Shared], "unread-backlog": implements[systems.Shared],

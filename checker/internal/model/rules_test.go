@@ -33,6 +33,11 @@ var twoRedrives = "50 create-channel t/d; 60 sub 2 t/d;" + strings.Replace(polic
 var unseenRedrive = "50 create-channel t/d; 60 sub 2 t/d;" + strings.Replace(policy, "t/c", "t/d", 1) + "max_attempts=1;" + dies +
 	"1030 done 2 1; 2000 closed 1; 3000 redrive t/c rate=9;"
 
+// unwatchedRedrive is unseenRedrive without a consumer on the channel d, and with further steps before the redrive.
+func unwatchedRedrive(before string) string {
+	return strings.Replace(unseenRedrive, "2000 closed 1;", "1040 closed 2; 2000 closed 1;"+before, 1)
+}
+
 // Each case is two histories. The one with the steps that are marked "!" breaks the rule, and the one
 // with the steps that are marked "?" is legal.
 var cases = []struct {
@@ -102,8 +107,8 @@ var cases = []struct {
 	{BeforeChannel, "a later channel does not", away + "1000 pub 1; ?2000 create-channel t/d to=earliest; 3000 sub 2 t/d; 3010 done 2 1"},
 	{PrivateLeaked, "either of two redrives, at level 2", "?2 level 2;" + twoRedrives + "4000 seek t/c to=earliest; 4100 done 1 1 pos=@2"},
 	{PrivateLeaked, "only by a seek, at level 2", "2 level 2;" + twoRedrives + "?4000 seek t/c to=earliest; 4100 done 1 1 pos=@2"},
-	{StoredTwice, "a seek shows a copy to a channel without a redrive, at level 2", "?2 level 2;" + unseenRedrive + "3500 seek t/d to=earliest; 3700 done 2 1 pos=@2"},
-	{StoredTwice, "only a later seek shows that copy", "2 level 2;" + unseenRedrive + "!2500 seek t/d to=earliest; ?3500 seek t/d to=earliest; 3700 done 2 1 pos=@2"},
+	{StoredTwice, "a seek shows a copy to a channel without a redrive, at level 2", "?2 level 2;" + unwatchedRedrive("") + "3500 seek t/d to=earliest; 3600 sub 3 t/d; 3700 done 3 1 pos=@2"},
+	{StoredTwice, "only a later seek shows that copy", "2 level 2;" + unwatchedRedrive("!2500 seek t/d to=earliest;") + "?3500 seek t/d to=earliest; 3600 sub 3 t/d; 3700 done 3 1 pos=@2"},
 	{StoredTwice, "a seek shows no second copy, at level 2", "2 level 2;" + unseenRedrive + "3500 seek t/d to=earliest; 3700 done 2 1 pos=@2; !3710 done 2 1 pos=@3"},
 	{StoredTwice, "a copy that its owner has not seen, at level 2", "?2 level 2;" + unseenRedrive + "?3500 seek t/d to=earliest; 3600 redrive t/d rate=9; 3700 done 2 1 pos=@2"},
 	{PrivateLeaked, "not even by a seek", "100 create-channel t/d; !1000 publish t/d first=1 count=1; ?1000 pub 1; 1100 seek t/c to=earliest; 1200 done 1 1"},

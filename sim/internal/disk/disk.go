@@ -87,6 +87,7 @@ type Outcome struct {
 type Disk struct {
 	options    Options
 	throughput int64          // bytes per second that a sync stores; 0 means unlimited
+	capacity   int64          // most bytes in all files; 0 means unlimited
 	latency    *random.Stream // PRNG for latencies; separate, so that a fault does not shift later latencies
 	faultRand  *random.Stream // PRNG that decides whether and where a fault takes effect
 	crash      *random.Stream // PRNG that decides which data survives a crash

@@ -93,7 +93,7 @@ func (d *Disk) Unlink(name uint64) bool {
 func (d *Disk) Extend(n Inode, size int64) (latency int64, err error) {
 	d.EndWrite()
 	latency = d.draw(d.options.Create)
-	if size > maxFile || d.callFails(Full, n.f, nil) {
+	if size > maxFile || d.lacksRoom(n.f, size) || d.callFails(Full, n.f, nil) {
 		return latency, ErrNoSpace
 	}
 	n.f.size = max(n.f.size, size)
@@ -109,7 +109,7 @@ func (d *Disk) WriteAt(n Inode, off int64, p []byte) (stored int, latency int64,
 	latency = d.draw(d.options.Write)
 	size := int64(len(p))
 	switch {
-	case off < 0 || off > maxFile-size || off+size > n.f.size && d.callFails(Full, n.f, p):
+	case off < 0 || off > maxFile-size || d.lacksRoom(n.f, off+size) || off+size > n.f.size && d.callFails(Full, n.f, p):
 		return 0, latency, ErrNoSpace
 	case size > 0 && d.callFails(ShortWrite, n.f, p):
 		p, err = p[:d.faultRand.Below(size)], ErrIO
