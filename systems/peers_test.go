@@ -15,33 +15,74 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"pestle/broker/nsq"
+	"pestle/systems"
 )
+
+// destination says where a benchmark's client connects, and what it publishes. It consumes from the
+// channel "ch" of the topic "t".
+type destination struct {
+	node    systems.Node
+	payload []byte
+	topics  []string
+	next    int // index of the next topic
+}
+
+func (d *destination) nextTopic() string {
+	d.next = (d.next + 1) % len(d.topics)
+	return d.topics[d.next]
+}
+
+type opener func(destination) (peer, error)
+
+// peer is a benchmark's client. To consume, it must also be a taker or a handlerRunner.
+type peer interface {
+	send(messages int) error // publishes messages, in a single write if the client can
+	acked() (int, error)     // waits for acks and returns their number
+	close()
+}
+
+type taker interface {
+	take() (int, error) // waits for messages, finishes them and returns their number
+}
+
+// handlerRunner is a library that calls a handler for each message, until the context ends.
+type handlerRunner interface {
+	consume(ctx context.Context, note func(messages int)) error
+}
+
+// caller is a library with which goroutines publish and wait. With keys, only one may.
+type caller interface{ publish() error }
+
+// inFlight is the number of unfinished messages that a consumer allows.
+const inFlight = 2000
 
 // nsqPeer speaks the NSQ protocol.
 type nsqPeer struct {
-	payload []byte
+	destination
 	sock    net.Conn
 	session *nsq.Client
 	block   []byte
 	taking  bool
 }
 
-func openNSQ(address string, payload []byte) (peer, error) {
-	sock, err := net.Dial("tcp", address)
+func openNSQ(to destination) (peer, error) {
+	sock, err := net.Dial("tcp", to.node.TCP)
 	if err != nil {
 		return nil, err
 	}
-	return &nsqPeer{payload: payload, sock: sock, session: nsq.NewClient(nsq.ClientConfig{}), block: make([]byte, 256<<10)}, nil
+	return &nsqPeer{destination: to, sock: sock, session: nsq.NewClient(nsq.ClientConfig{}), block: make([]byte, 4<<10)}, nil
 }
 
 func (p *nsqPeer) write() error {
-	_, err := p.sock.Write(p.session.TakeOutput())
+	out := p.session.TakeOutput()
+	_, err := p.sock.Write(out)
+	p.session.UseOutput(out)
 	return err
 }
 
 func (p *nsqPeer) send(messages int) error {
 	for range messages {
-		p.session.Publish("t", p.payload)
+		p.session.Publish(p.nextTopic(), p.payload)
 	}
 	return p.write()
 }
@@ -50,9 +91,9 @@ func (p *nsqPeer) acked() (int, error) { return p.count(nsq.NoticePublished) }
 
 func (p *nsqPeer) take() (int, error) {
 	if !p.taking {
-		p.taking = true
+		p.taking, p.block = true, make([]byte, 256<<10)
 		p.session.Subscribe("t", "ch")
-		p.session.Ready(2000)
+		p.session.Ready(inFlight)
 		if err := p.write(); err != nil {
 			return 0, err
 		}
@@ -93,14 +134,13 @@ func (p *nsqPeer) close() { p.sock.Close() }
 // natsPeer is a benchmark peer that uses the official NATS client.
 type natsPeer struct {
 	keys
-	payload  []byte
-	conn     *natsgo.Conn
-	js       jetstream.JetStream
-	waiting  []jetstream.PubAckFuture
-	messages jetstream.MessagesContext
+	destination
+	conn    *natsgo.Conn
+	js      jetstream.JetStream
+	waiting []jetstream.PubAckFuture
 }
 
-func openNATS(address string, payload []byte) (peer, error) { return dialNATS(address, payload, "") }
+func openNATS(to destination) (peer, error) { return dialNATS(to, "") }
 
 // keys generates idempotency keys, or empty ones if it has no prefix.
 type keys struct {
@@ -109,9 +149,10 @@ type keys struct {
 }
 
 func (k *keys) nextKey() string {
-	if k.count++; k.prefix == "" {
+	if k.prefix == "" {
 		return ""
 	}
+	k.count++
 	return k.prefix + strconv.Itoa(k.count)
 }
 
@@ -125,18 +166,18 @@ func (p *natsPeer) create(ctx context.Context) error {
 	return err
 }
 
-func dialNATS(address string, payload []byte, keyPrefix string, options ...natsgo.Option) (peer, error) {
-	conn, err := natsgo.Connect("nats://"+address, append(options, natsgo.DontRandomize(), natsgo.IgnoreDiscoveredServers())...)
+func dialNATS(to destination, keyPrefix string, options ...natsgo.Option) (peer, error) {
+	conn, err := natsgo.Connect("nats://"+to.node.TCP, append(options, natsgo.DontRandomize(), natsgo.IgnoreDiscoveredServers())...)
 	if err != nil {
 		return nil, err
 	}
-	js, err := jetstream.New(conn)
-	return &natsPeer{keys: keys{prefix: keyPrefix}, payload: payload, conn: conn, js: js}, err
+	js, err := jetstream.New(conn, jetstream.WithPublishAsyncTimeout(natsAckTimeout))
+	return &natsPeer{keys: keys{prefix: keyPrefix}, destination: to, conn: conn, js: js}, err
 }
 
 func (p *natsPeer) send(messages int) error {
 	for range messages {
-		future, err := p.js.PublishAsync("t", p.payload, jetstream.WithMsgID(p.nextKey()))
+		future, err := p.js.PublishAsync(p.nextTopic(), p.payload, jetstream.WithMsgID(p.nextKey()))
 		if err != nil {
 			return err
 		}
@@ -149,6 +190,7 @@ func (p *natsPeer) acked() (n int, err error) {
 	select {
 	case <-p.waiting[0].Ok():
 	case err := <-p.waiting[0].Err():
+		p.waiting = p.waiting[1:]
 		return 0, err
 	}
 	for n = 1; n < len(p.waiting); n++ {
@@ -163,41 +205,71 @@ func (p *natsPeer) acked() (n int, err error) {
 	return n, nil
 }
 
-func (p *natsPeer) take() (int, error) {
-	if p.messages == nil {
-		config := jetstream.ConsumerConfig{Durable: "ch", AckPolicy: jetstream.AckExplicitPolicy, MaxAckPending: 20_000}
-		consumer, err := p.js.UpdateConsumer(context.Background(), "t", config)
-		if err != nil {
-			return 0, err
-		}
-		if p.messages, err = consumer.Messages(jetstream.PullMaxMessages(2000)); err != nil {
-			return 0, err
-		}
-	}
-	m, err := p.messages.Next()
+func (p *natsPeer) publish() error {
+	_, err := p.js.Publish(context.Background(), "t", p.payload, jetstream.WithMsgID(p.nextKey()))
+	return err
+}
+
+func (p *natsPeer) consume(ctx context.Context, note func(int)) error {
+	config := jetstream.ConsumerConfig{Durable: "ch", AckPolicy: jetstream.AckExplicitPolicy, MaxAckPending: 10 * inFlight}
+	consumer, err := p.js.UpdateConsumer(ctx, "t", config)
 	if err != nil {
-		return 0, err
+		return err
 	}
-	return 1, m.Ack()
+	running, err := consumer.Consume(func(m jetstream.Msg) {
+		if m.Ack() == nil {
+			note(1)
+		}
+	}, jetstream.PullMaxMessages(min(inFlight, natsPullBytes/len(p.payload))))
+	if err != nil {
+		return err
+	}
+	defer running.Stop()
+	<-ctx.Done()
+	return nil
+}
+
+// natsAckTimeout ends the wait for an acknowledgement that the server has dropped.
+const natsAckTimeout = 5 * time.Second
+
+// natsPullBytes limits what a consumer asks for, because the server drops one that has 64 MiB pending.
+const natsPullBytes = 16 << 20
+
+// addNATSSubjects adds subjects to the one stream, which costs NATS far less than a stream for each.
+func addNATSSubjects(ctx context.Context, n systems.Node, _ []string) error {
+	p, err := openNATS(destination{node: n})
+	if err != nil {
+		return err
+	}
+	defer p.close()
+	js := p.(*natsPeer).js
+	stream, err := js.Stream(ctx, "t")
+	if err != nil {
+		return err
+	}
+	config := stream.CachedInfo().Config
+	config.Subjects = []string{"t", "t.*"}
+	_, err = js.UpdateStream(ctx, config)
+	return err
 }
 
 func (p *natsPeer) close() { p.conn.Close() }
 
 // redisPeer speaks Redis' protocol.
 type redisPeer struct {
-	payload []byte
-	sock    net.Conn
-	in      *bufio.Reader
-	out     []byte
-	name    string
+	destination
+	sock net.Conn
+	in   *bufio.Reader
+	out  []byte
+	name string
 }
 
-func openRedis(address string, payload []byte) (peer, error) {
-	sock, err := net.Dial("tcp", address)
+func openRedis(to destination) (peer, error) {
+	sock, err := net.Dial("tcp", to.node.TCP)
 	if err != nil {
 		return nil, err
 	}
-	return &redisPeer{payload: payload, sock: sock, in: bufio.NewReaderSize(sock, 256<<10), name: sock.LocalAddr().String()}, nil
+	return &redisPeer{destination: to, sock: sock, in: bufio.NewReaderSize(sock, 256<<10), name: sock.LocalAddr().String()}, nil
 }
 
 func (p *redisPeer) command(words ...[]byte) {
@@ -287,17 +359,17 @@ func (p *redisPeer) close() { p.sock.Close() }
 // kafkaPeer uses franz-go with acks=all. As a consumer, it reads the one partition from its end
 // and commits no offsets, which favors Kafka.
 type kafkaPeer struct {
-	payload []byte
-	client  *kgo.Client
-	acks    chan error
-	taking  bool
+	destination
+	client *kgo.Client
+	acks   chan error
+	taking bool
 }
 
-func openKafka(address string, payload []byte) (peer, error) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.DefaultProduceTopic("t"), kgo.RequiredAcks(kgo.AllISRAcks()),
+func openKafka(to destination) (peer, error) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(to.node.TCP), kgo.DefaultProduceTopic("t"), kgo.RequiredAcks(kgo.AllISRAcks()),
 		kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	const largestWindow = 256
-	return &kafkaPeer{payload: payload, client: client, acks: make(chan error, largestWindow)}, err
+	return &kafkaPeer{destination: to, client: client, acks: make(chan error, largestWindow)}, err
 }
 
 func (p *kafkaPeer) send(messages int) error {

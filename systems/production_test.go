@@ -16,27 +16,16 @@ import (
 
 	natsgo "github.com/nats-io/nats.go"
 
-	"pestle/client"
 	"pestle/systems"
 )
 
-// BenchmarkProduction compares three nodes of Pestle's broker and of NATS with TLS on every link, a
-// token, an idempotency key in each message, a window of two minutes for those keys, and each
-// system's Go library.
-//
-//	go test -run - -bench Production -benchtime 5x -timeout 1h ./systems
-func BenchmarkProduction(b *testing.B) {
-	program, found := pestleProgram(b), results{}
-	c := newCredentials(b, program)
-	ours, theirs := pestleSide, natsSide
+// secureSides returns Pestle's broker and NATS with TLS on every link, a token, an idempotency key in
+// each message, a window of two minutes for those keys, and each system's Go library.
+func (c credentials) secureSides() (ours, theirs side) {
+	ours, theirs = pestleSide, natsSide
 	ours.open, ours.secure, ours.create = c.openLibrary, c.securePestle, c.createInPestle
 	theirs.open, theirs.secure, theirs.create = c.openNATS, c.secureNATS, c.createInNATS
-	for b.Loop() {
-		for _, s := range []side{ours, theirs} {
-			withServers(b, s, 3, program, func(c servers) { c.measure(b, smallMessage, loads[1:], found) })
-		}
-	}
-	found.report(b, smallMessage, []side{ours, theirs})
+	return ours, theirs
 }
 
 // credentials are the certificates and the token of the servers.
@@ -73,19 +62,7 @@ func (c credentials) securePestle(n systems.Node, args []string) ([]string, erro
 
 func (c credentials) createInPestle(ctx context.Context, n systems.Node) error {
 	const topics = `{"topics": [{"name": "t", "channels": [{"name": "ch"}], "deduplication": {"window": "2m", "max_keys": 1000000}}]}`
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+n.HTTP+"/topic/apply", strings.NewReader(topics))
-	if err != nil {
-		return err
-	}
-	r.Header.Set("Authorization", "Bearer "+c.token)
-	response, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return err
-	}
-	if response.Body.Close(); response.StatusCode != http.StatusOK {
-		return errors.New(response.Status)
-	}
-	return nil
+	return post(ctx, http.DefaultClient, "http://"+n.HTTP+"/topic/apply", c.token, []byte(topics), nil)
 }
 
 // secureNATS rewrites the server's configuration file.
@@ -98,47 +75,15 @@ func (c credentials) secureNATS(n systems.Node, args []string) ([]string, error)
 	return args, errors.Join(err, os.WriteFile(file, fmt.Appendf(nil, "%s%sauthorization { token: %q }\n", config, block, c.token), 0o600))
 }
 
-func (c credentials) openNATS(address string, payload []byte) (peer, error) {
-	return dialNATS(address, payload, rand.Text(), natsgo.Secure(c.tls), natsgo.Token(c.token))
+func (c credentials) openNATS(to destination) (peer, error) {
+	return dialNATS(to, rand.Text(), natsgo.Secure(c.tls), natsgo.Token(c.token))
 }
 
 func (c credentials) createInNATS(ctx context.Context, n systems.Node) error {
-	p, err := c.openNATS(n.TCP, nil)
+	p, err := c.openNATS(destination{node: n})
 	if err != nil {
 		return err
 	}
 	defer p.close()
 	return p.(*natsPeer).create(ctx)
 }
-
-// libraryPeer publishes with Pestle's Go library.
-type libraryPeer struct {
-	*client.Client
-	keys
-	payload  []byte
-	outcomes chan error
-}
-
-func (c credentials) openLibrary(address string, payload []byte) (peer, error) {
-	library, err := client.Dial(context.Background(), client.Config{Addresses: []string{address}, TLS: c.tls, Token: c.token})
-	return &libraryPeer{library, keys{prefix: rand.Text()}, payload, make(chan error, 1024)}, err
-}
-
-func (p *libraryPeer) send(messages int) (err error) {
-	done := func(_ client.Receipt, err error) { p.outcomes <- err }
-	for ; messages > 0 && err == nil; messages-- {
-		err = p.PublishAsync(context.Background(), client.Message{Topic: "t", Body: p.payload, IdempotencyKey: p.nextKey()}, done)
-	}
-	return err
-}
-
-func (p *libraryPeer) acked() (n int, err error) {
-	for ; err == nil && (n == 0 || len(p.outcomes) > 0); n++ {
-		err = <-p.outcomes
-	}
-	return n, err
-}
-
-func (*libraryPeer) take() (int, error) { return 0, errors.ErrUnsupported }
-
-func (p *libraryPeer) close() { _ = p.Close() } // it fails only for publishes that no longer count
