@@ -4,10 +4,10 @@
 name: hunt
 about: A mix of lean, dense and general runs that searches for bugs in Pestle's broker.
 mix:
-  - {scenario: hunt-lean, weight: 6}
-  - {scenario: hunt-dense, weight: 10}
-  - {scenario: hunt-members, weight: 12}
-  - {scenario: hunt-overload, weight: 8}
-  - {scenario: hunt-full-disks, weight: 4}
-  - {scenario: swarm, weight: 3}
-  - {scenario: everything, weight: 1}
+  - {scenario: hunt-lean, weight: 13}
+  - {scenario: hunt-dense, weight: 4}
+  - {scenario: hunt-members, weight: 6}
+  - {scenario: hunt-overload, weight: 3}
+  - {scenario: hunt-full-disks, weight: 3}
+  - {scenario: swarm, weight: 7}
+  - {scenario: everything, weight: 4}
