@@ -26,6 +26,10 @@ func (p Plan) Gaps() (gaps []gap.Gap) {
 		const reason = "No crash waits for a file operation, so a defect that needs one exact moment can pass, such as a start that rewrites its journal in place."
 		gaps = append(gaps, gap.New(gap.Partial, "crash-at-file-operation", reason).WithSwitch("also run one node with --world process, or with faults: files"))
 	}
+	if p.Target.Existing() && len(p.Episodes) > 0 {
+		const reason = "Pestle's proxy cannot leave a connection half open, so a broker that never notices a dead client can pass."
+		gaps = append(gaps, gap.New(gap.Partial, halfOpenConnections, reason).WithSwitch("let Pestle start the brokers, as root or with --world docker"))
+	}
 	if len(p.Omitted) > 0 {
 		gaps = append(gaps, gap.New(gap.Unsupported, "unsupported", "The plan leaves out what this world or client cannot provide: "+strings.Join(p.Omitted, ", ")+"."))
 	}

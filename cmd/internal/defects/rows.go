@@ -132,7 +132,7 @@ var rows = []row{
 	},
 	{
 		name: "ghost-session", group: "progress", about: "It has no heartbeat, and a half-open connection locks its consumer out.",
-		hazard: "connection-loss", nodes: 1, tiny: tiny("ghost-session"),
+		hazard: "connection-loss", gap: "half-open-connections", nodes: 1, tiny: tiny("ghost-session"),
 	},
 	{
 		name: "never-fails-over", group: "progress", about: "No other node takes over while the leader is down.",
