@@ -137,7 +137,9 @@ func (m *Machine) holds(c faults.Condition, w *wait, ending *action) bool {
 		return told && ledger.Unfinished() == 0
 	case faults.Publishing:
 		return ledger.Sends() >= w.sends+c.Count || m.activeTime() > w.since && ledger.Publishing(m.now) >= c.Count
-	case faults.Waiting, faults.Held, faults.Delayed:
+	case faults.Held: // the consumers may be about to answer the earlier deliveries
+		return ledger.HeldSince(e.Channel, e.began) >= c.Count
+	case faults.Waiting, faults.Delayed:
 		return m.messagesIn(c.For, m.now+delayLeft) >= c.Count
 	case faults.Large:
 		return ledger.Acks()-e.acksBefore >= c.Count || ledger.Bytes()-e.bytesBefore >= mostFloodBytes

@@ -20,6 +20,9 @@ import (
 // choices of the earlier ones in its round, which costs time.
 const seedsPerRound = 12
 
+// quickRestart is the longest typical recovery of a system that gets every variant of an episode in each seed.
+const quickRestart = 2 * second
+
 // drawnEpisode is an episode with the recipe that its need prescribes. The seed draws the other details.
 type drawnEpisode struct {
 	Episode
@@ -92,7 +95,6 @@ func (x episodeSpace) needs() []need {
 		need{impairment: stalledConnections, blows: noBlow},
 		need{queues: publishing, impairment: cutFrames, blows: noBlow},
 		need{queues: held, impairment: failingWrites, blows: noBlow, victims: all, recipe: recipe{failure: faults.DiskWriteShort}},
-		need{queues: backlog, impairment: failingReads, blows: crash, moment: restartInside, victims: all, recipe: recipe{someReads: true}},
 		need{queues: waiting, blows: kill, moment: inRecovery, victims: all, recipe: recipe{atWriting: true}},
 		// A broker may go on after a torn record, or trust a later sync.
 		need{queues: waiting, impairment: failingWrites, blows: kill, moment: justAfter, victims: all, recipe: recipe{failure: faults.DiskWriteShort, once: true}},
@@ -108,6 +110,10 @@ func (x episodeSpace) needs() []need {
 	if slices.Contains(x.powerLossModels(), faults.ModelPOSIX) {
 		list = append(list, need{queues: publishing, blows: powerLoss, victims: all, recipe: recipe{model: faults.ModelPOSIX}})
 	}
+	if x.target.TypicalRecovery() > quickRestart { // the further episodes have the remaining variants
+		return list
+	}
+	list = append(list, need{queues: backlog, impairment: failingReads, blows: crash, moment: restartInside, victims: all, recipe: recipe{someReads: true}})
 	if x.growsFiles() {
 		list = append(list, need{queues: backlog, impairment: failingWrites, blows: kill, moment: justAfter, victims: all, recipe: recipe{failure: faults.DiskFull}})
 	}

@@ -68,6 +68,11 @@ func (l *Ledger) Held(channel, consumer string) int64 {
 	return l.countOn(channel, func(_ *message, d delivery) bool { return d.holder == consumer })
 }
 
+// HeldSince is like Held for all consumers of a channel, and for the deliveries since a time.
+func (l *Ledger) HeldSince(channel string, since int64) int64 {
+	return l.countOn(channel, func(_ *message, d delivery) bool { return d.holder != "" && d.deliveredAt >= since })
+}
+
 // Delayed returns the number of acknowledged messages that are deferred or requeued beyond a time.
 func (l *Ledger) Delayed(beyond int64) int64 {
 	isRequeued := func(d delivery) bool { return d.dueAt > beyond }
