@@ -22,11 +22,11 @@ const strandedEvery = 500_000_000
 type stranded struct {
 	run *run
 
-	episode   int     // 0 while there is no wait.
-	calm      int64   // End of the last fault before the wait.
-	began     int64   // Start of the wait.
-	returns   int64   // Time for which a broker may keep a message for a lost consumer.
-	moves     []move  // By channel.
+	episode   int    // 0 while there is no wait.
+	calm      int64  // End of the last fault before the wait.
+	began     int64  // Start of the wait.
+	returns   int64  // Time for which a broker may keep a message for a lost consumer.
+	moves     []move // By channel.
 	nextCheck int64
 
 	found []strandedMessage
@@ -48,7 +48,8 @@ type strandedMessage struct {
 func (p *stranded) note(e *history.Event) {
 	switch e.What {
 	case history.NoteSettling:
-		p.episode, p.calm, p.began, p.returns = e.Ref, p.run.faults.lastEnded, e.T, e.Defer
+		p.episode, p.returns = e.Ref, e.Settling().Returns
+		p.calm, p.began = p.run.faults.lastEnded, e.T
 		p.moves = make([]move, len(p.run.streams))
 		p.nextCheck = e.T + p.run.cfg.Recovery
 	case history.NoteEpisodeEnded:

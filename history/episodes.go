@@ -13,7 +13,7 @@ const (
 	NoteUnread = "channel-unread"
 	// NoteSettling says that the episode with the number Ref has had its last fault, and that no other
 	// follows until every channel with a consumer has delivered the messages that were acked before this
-	// note. A broker may keep one for a lost consumer for Defer ns.
+	// note. See Settling.
 	NoteSettling = "settling"
 	// NoteEpisodeEnded says that the episode with the number Ref is over; see EpisodeEnd.
 	NoteEpisodeEnded = "episode-ended"
@@ -65,3 +65,17 @@ func (e *Event) EpisodeEnd() (EpisodeEnd, bool) {
 		Unsettled: strings.Contains(e.Text, episodeUnsettled),
 	}, true
 }
+
+// Settling is the content of a NoteSettling.
+type Settling struct {
+	Episode int   // the episode's number in the plan, from 1
+	Returns int64 // how long a broker may keep a message for a lost consumer, in ns
+}
+
+// Note returns the line of the history.
+func (x Settling) Note() Event {
+	return Event{Ev: Note, What: NoteSettling, Ref: x.Episode, Defer: x.Returns}
+}
+
+// Settling returns the content of a NoteSettling.
+func (e *Event) Settling() Settling { return Settling{Episode: e.Ref, Returns: e.Defer} }

@@ -185,7 +185,7 @@ var harms = map[string]string{
 	checker.ConsumerProgress:                                 "does not deliver messages in time",
 	checker.Drain:                                            "does not deliver its backlog",
 	checker.Drain + "/finished-message-kept":                 "keeps finished messages in a work queue",
-	checker.Drain + "/" + checker.CauseMessageStranded: "strands acknowledged messages",
+	checker.Drain + "/" + checker.CauseMessageStranded:       "strands acknowledged messages",
 	checker.AckFinality:                                      "delivers a finished message again",
 	checker.ConfirmedFinish:                                  "delivers a finished message again",
 	checker.Refusals:                                         "refuses or drops clients when it should be available",

@@ -24,7 +24,7 @@ const (
 // settling is the state of that wait.
 type settling struct {
 	begun, failed bool
-	served        bool // the wait for the brokers, which comes first, is over
+	served        bool  // the wait for the brokers, which comes first, is over
 	calm          int64 // episode.disturbedAt
 	began         int64
 	missing       int64 // the lowest number of missing messages so far
@@ -57,7 +57,7 @@ func (m *Machine) beginSettling() {
 	e := &m.episodes.current
 	e.settling.begun, e.settling.missing = true, never
 	e.settling.calm, e.settling.began = cmp.Or(e.disturbedAt, e.began), m.now
-	m.record(history.Event{Ev: history.Note, What: history.NoteSettling, Ref: e.number, Defer: m.plan.ReturnWithin(e.Episode)})
+	m.record(history.Settling{Episode: e.number, Returns: m.plan.ReturnWithin(e.Episode)}.Note())
 }
 
 // awaitMessages reports whether the wait for the messages is over.

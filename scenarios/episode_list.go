@@ -23,7 +23,8 @@ func listedEpisodeKeys() []form.Key {
 	}
 	blow := choice("blow", asWords(blows()), "The fault that strikes the victim. With none, a disk error heals or connections break, and the brokers keep running.")
 	blow.Required = true
-	queue := choice("queue", asWords(queueStates()), "The state of the messages at the blow. The default is waiting, or held if connections break or there is no blow.")
+	queue := choice("queue", asWords(queueStates()), "The state of the messages at the blow. If connections break or there is no blow, the default is held.")
+	queue.Default = string(faults.Waiting)
 	onOrOff := []string{"off", "on"}
 	return []form.Key{
 		queue,
@@ -75,10 +76,9 @@ func (s Scenario) listedEpisode(i int, load Workload) Episode {
 	if s.hasKey(at + "messages") {
 		e.Details.Messages = int(s.file.Number(at + "messages"))
 	}
-	if e.KeepsConsumers() {
-		e.Queue = cmp.Or(e.Queue, faults.Held)
+	if e.KeepsConsumers() && !s.hasKey(at+"queue") {
+		e.Queue = faults.Held
 	}
-	e.Queue = cmp.Or(e.Queue, faults.Waiting)
 	switch {
 	case e.Impairment == failingReads:
 		e.Moment = cmp.Or(e.Moment, restartInside)

@@ -80,3 +80,32 @@ func TestADrawnEpisodeRecordsTheModelOfItsPowerLoss(t *testing.T) {
 		}
 	}
 }
+
+func TestListedEpisodesHaveTheNewParts(t *testing.T) {
+	const text = `name: mine
+target: {nodes: 3}
+episodes:
+  - {impairment: half-open-connections, blow: none}
+  - {impairment: failing-writes, blow: none, victim: leader}
+  - {impairment: failing-reads, error: some-reads, blow: kill, chained: on}
+  - {queue: large, messages: 3000, blow: stop}
+`
+	s, err := Parse("mine.yaml", []byte(text), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan := expand(t, s.In(WorldSim), 1)
+	for i, want := range []string{
+		"half-open connections, with held messages",
+		"failing writes of the leader without a restart, with held messages",
+		"a kill of all brokers and a restart during failing reads, with waiting messages",
+		"a graceful stop of all brokers, with a large backlog",
+	} {
+		if got := plan.Episodes[i].Describe(); got != want {
+			t.Errorf("episode %d is %q, want %q", i+1, got, want)
+		}
+	}
+	if !plan.Episodes[2].Details.Chained || plan.Episodes[3].Details.Messages != 3000 {
+		t.Errorf("the episodes are %+v", plan.Episodes)
+	}
+}
