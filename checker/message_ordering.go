@@ -192,6 +192,7 @@ func (p *messageOrdering) checkRedelivery(m *message, d *delivery, s *stream, by
 		p.run.leaseOver(min(d.leased, d.deliveredAt), e.T) || // A touch may have been lost with the connection.
 		len(s.partitions) > 1 || // Order holds per partition, but conn.newest covers all partitions.
 		p.run.onSource(conn.broker, d.deliveredAt-noticeLag, anyDisruption) != 0 ||
+		by.onLink(conn.broker, conn.openedAt+1, connectionLost) != 0 || // The delivery came on a connection that is not noted yet.
 		e.T < conn.openedAt+slowPacket { // The broker may have seen the new connection before the old one closed.
 		return
 	}

@@ -110,10 +110,9 @@ func (x episodeSpace) needs() []need {
 	if slices.Contains(x.powerLossModels(), faults.ModelPOSIX) {
 		list = append(list, need{queues: publishing, blows: powerLoss, victims: all, recipe: recipe{model: faults.ModelPOSIX}})
 	}
-	if x.target.TypicalRecovery() > quickRestart { // the further episodes have the remaining variants
-		return list
+	if x.target.TypicalRecovery() <= quickRestart { // a slower system leaves this to the further episodes
+		list = append(list, need{queues: backlog, impairment: failingReads, blows: crash, moment: restartInside, victims: all, recipe: recipe{someReads: true}})
 	}
-	list = append(list, need{queues: backlog, impairment: failingReads, blows: crash, moment: restartInside, victims: all, recipe: recipe{someReads: true}})
 	if x.growsFiles() {
 		list = append(list, need{queues: backlog, impairment: failingWrites, blows: kill, moment: justAfter, victims: all, recipe: recipe{failure: faults.DiskFull}})
 	}
