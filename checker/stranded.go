@@ -28,6 +28,7 @@ type stranded struct {
 	returns   int64  // Time for which a broker may keep a message for a lost consumer.
 	moves     []move // By channel.
 	nextCheck int64
+	isLate    bool // A message has missed its deadline, without any extension.
 
 	found []strandedMessage
 	doubt findings // Only its doubt is set.
@@ -56,7 +57,7 @@ func (p *stranded) note(e *history.Event) {
 		if end, _ := e.EpisodeEnd(); end.Unsettled {
 			p.check(true)
 		}
-		p.episode = 0
+		p.episode, p.isLate = 0, false
 	}
 }
 
@@ -122,6 +123,7 @@ func (p *stranded) checkMessage(m *message, s *stream, ends bool) {
 	if p.run.now <= d.plain() || p.run.expired(m, s, p.run.now) || p.run.mayHaveReachedLimit(m, s) {
 		return
 	}
+	p.isLate = true
 	due, by := p.run.due(d)
 	what := "was not delivered"
 	if m.arrivals[s.slot].consumed {
@@ -138,6 +140,10 @@ func (p *stranded) checkMessage(m *message, s *stream, ends bool) {
 		p.run.addDoubt(&p.doubt, v, by)
 	}
 }
+
+// Owes reports whether a message that the harness waits for after an episode is late, and nothing can
+// have removed it. Only a busy machine may still excuse that.
+func (c *Checker) Owes() bool { return c.drain.stranded.isLate }
 
 // first returns the first violation, if there is one.
 func (p *stranded) first() []Violation {

@@ -317,6 +317,8 @@ func (m *Machine) handleEvent(ev *Event) {
 		m.lossSearch.found = ev.Text
 	case Broken:
 		m.broken = true
+	case Owed:
+		m.episodes.current.settling.isOwed = m.episodes.current.settling.begun
 	case Stranded:
 		m.episodes.stranded = true
 	case EffectsSettled:

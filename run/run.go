@@ -102,6 +102,7 @@ const (
 	EffectsSettled // the application under test has finished its work; Slow is set if a long lease could still add an effect
 
 	Broken   // the run has failed, because a broker did not come back or an administrative call did not succeed
+	Owed     // a message is late after an episode, and only a busy machine may excuse that
 	Stranded // the run has failed, because a message was not delivered after an episode
 
 	// Calling says that the broker Process is about to make the file operation Text. The host holds

@@ -22,7 +22,7 @@ import (
 //	acks 3, began consumer-1, sentinel, consumed     history lines
 //	published m1, delivered m1 consumer-a-1          the history lines of one message
 //	calling broker-1 read a   a file operation
-//	overdue broker-1, down, not-down, loss     what the checker is certain of
+//	overdue broker-1, down, not-down, loss, owed  what the checker is certain of
 //	asked 5, stood 9          in seconds
 //	-                         time passes
 type script struct {
@@ -124,6 +124,8 @@ func eventOf(text string, now int64) (ev Event, lines []history.Event) {
 		ev = Event{Kind: Overdue, Process: words[1]}
 	case "down":
 		ev = Event{Kind: Down}
+	case "owed":
+		ev = Event{Kind: Owed}
 	case "not-down":
 		ev = Event{Kind: NotDown}
 	case "loss":

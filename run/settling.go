@@ -24,6 +24,7 @@ const (
 // settling is the state of that wait.
 type settling struct {
 	begun, failed bool
+	isOwed        bool  // the host has reported the event Owed
 	served        bool  // the wait for the brokers, which comes first, is over
 	calm          int64 // episode.disturbedAt
 	began         int64
@@ -70,6 +71,9 @@ func (m *Machine) awaitMessages() (over bool) {
 		m.madeProgress()
 	}
 	within := delaysWithin + m.plan.ReturnWithin(e.Episode) + 2*m.plan.Phases.Recovery + m.longestExtension()
+	if s.isOwed {
+		within += busyMachineWithin
+	}
 	if s.missing > 0 && !m.episodes.stranded && !m.timedOut(s.since, within) {
 		return false
 	}
@@ -118,10 +122,10 @@ func (m *Machine) paceProducers(missing int64) {
 }
 
 // stopAfterLoss ends the episodes after one that has left messages missing. With real processes, the checker
-// must be certain of a violation, because it also knows why a message may be gone, such as a limit on its deliveries.
+// must agree, because it also knows why a message may be gone, such as a limit on its deliveries.
 func (m *Machine) stopAfterLoss() {
 	e := &m.episodes
-	if m.quiet.realTime && !e.stranded {
+	if m.quiet.realTime && !e.stranded && !e.current.settling.isOwed {
 		e.messages.Excuse(e.current.settling.began)
 		return
 	}

@@ -10,9 +10,14 @@ import (
 
 // owing returns a machine whose brokers serve again after its first episode, but have not delivered m0.
 func owing(t *testing.T, chained bool, last string) *Machine {
+	return owingWith(t, Config{}, chained, last)
+}
+
+func owingWith(t *testing.T, c Config, chained bool, last string) *Machine {
 	plan := episodePlan(stepOf(1, 1000, faults.Kill, "broker-1"), stepOf(2, 1001, faults.Kill, "broker-2"))
 	plan.Episodes[0].Details.Chained = chained
-	m := booted(t, plan)
+	c.Plan = plan
+	m := bootedWith(t, c)
 	play(t, m, []script{
 		{900, "published m0", ""}, {1000, "-", "episode-began, impose kill"}, {1100, "touched 1 broker-1", "kill effective of broker-1"},
 		{1100, "exited broker-1 killed", ""}, {1200, "-", "restarted broker-1, start broker-1, kill ended of broker-1"},
@@ -57,4 +62,13 @@ func TestAHealedBrokerIsRestartedOnlyIfItDoesNotServe(t *testing.T) {
 	}
 	play(t, healed(), []script{{4000, "-", ""}, {4200, "-", "impose kill"}})
 	play(t, healed(), []script{{1200, "published m1", ""}, {1300, "delivered m1 consumer-a-1", ""}, {1400, "-", "settling, episode-ended"}})
+}
+
+func TestARealRunStopsForAMissingMessageOnlyIfTheCheckerMissesItToo(t *testing.T) {
+	play(t, owingWith(t, Config{RealTime: true}, false, "settling"), []script{
+		{20_000, "-", "episode-ended, episode-began, impose kill"},
+	})
+	play(t, owingWith(t, Config{RealTime: true}, false, "settling"), []script{
+		{10_000, "owed", ""}, {55_000, "-", ""}, {62_000, "-", "episode-ended"},
+	})
 }

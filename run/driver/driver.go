@@ -62,6 +62,9 @@ type Options struct {
 	// Broken reports whether the events so far prove that the cluster is broken; see run.Broken.
 	// It may be nil, and is used only together with Overdue.
 	Broken func() bool
+	// Owes reports whether a message is late after an episode; see run.Owed. It may be nil, and is used only
+	// together with Overdue.
+	Owes func() bool
 	// Down reports whether the events so far prove that the brokers have not come back; see run.Down.
 	// It may be nil, and is used only together with Overdue.
 	Down func() bool

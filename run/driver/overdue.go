@@ -41,6 +41,9 @@ func (l *runner) askChecker(now time.Time) {
 	if l.Broken != nil && l.Broken() {
 		l.enqueue(run.Event{Kind: run.Broken})
 	}
+	if l.Owes != nil && l.Owes() {
+		l.enqueue(run.Event{Kind: run.Owed})
+	}
 	for _, n := range l.nodes {
 		if l.probing[n.Name] != nil && l.Overdue(n.Name) {
 			l.enqueue(run.Event{Kind: run.Overdue, Process: n.Name})
