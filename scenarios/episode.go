@@ -232,11 +232,6 @@ func describeConditions(list []faults.Condition) string {
 // ExpectedChaos returns about how long the chaos phase lasts, in ns. The plan's clock stops during episodes.
 func (p Plan) ExpectedChaos() int64 {
 	length := p.Phases.Chaos
-	for _, e := range p.Episodes {
-		if e.Queue == faults.Large {
-			length += floodWithin
-		}
-	}
 	for i, f := range p.Faults {
 		isFirstOfStep := f.IsStep() && (i == 0 || p.Faults[i-1].Anchor.At != f.Anchor.At)
 		spec, _ := faults.Find(f.Kind)
@@ -245,6 +240,9 @@ func (p Plan) ExpectedChaos() int64 {
 		}
 		if len(f.Until) == 0 {
 			length += f.For
+		}
+		if slices.ContainsFunc(f.Await, func(c faults.Condition) bool { return c.For == faults.Large }) {
+			length += floodWithin
 		}
 		if spec.Class == faults.OfProcess {
 			length += p.Target.TypicalRecovery()

@@ -5,7 +5,6 @@ package target
 import (
 	"strconv"
 	"strings"
-	"time"
 )
 
 // Trigger says what a scenario leaves out to avoid a known bug. Package known recognises the bugs.
@@ -150,10 +149,10 @@ func rabbitMQTriggers() []Trigger {
 
 // forgetsTombstones reports whether Kafka's flags retain tombstones for less time than an outage of a run can last.
 func forgetsTombstones(t Target) bool {
-	const longestOutage = 10 * time.Minute
+	const longestOutageMS = 10 * 60 * 1000
 	for _, flag := range t.Flags {
 		_, value, _ := strings.Cut(flag, "delete.retention.ms=")
-		if ms, err := strconv.ParseInt(value, 10, 64); err == nil && ms < longestOutage.Milliseconds() {
+		if ms, err := strconv.ParseInt(value, 10, 64); err == nil && ms < longestOutageMS {
 			return isCluster(t)
 		}
 	}

@@ -178,7 +178,12 @@ func TestEachFault(t *testing.T) {
 		{faults.Fault{Kind: faults.DiskFull}, func() error { return os.Mkdir(name+"b", 0o700) }, syscall.ENOSPC},
 		{faults.Fault{Kind: faults.DiskFull}, func() error { return write(0) }, nil},
 		{faults.Fault{Kind: faults.DiskReadError, Rate: 1000}, read, syscall.EIO},
-		{faults.Fault{Kind: faults.DiskReadError, Rate: 1000}, open, syscall.EIO},
+		{faults.Fault{Kind: faults.DiskReadError, Rate: 1000}, func() (err error) {
+			for try := 0; err == nil && try < 100; try++ { // a quarter of them fails
+				err = open()
+			}
+			return err
+		}, syscall.EIO},
 		{faults.Fault{Kind: faults.FsyncError, Count: 1}, parent.Sync, syscall.EIO},
 		{faults.Fault{Kind: faults.DiskWriteShort, Count: 1}, func() error { return write(0) }, syscall.EIO},
 		{faults.Fault{Kind: faults.DiskWriteShort, Count: 1}, func() error { // a program that ignores the count

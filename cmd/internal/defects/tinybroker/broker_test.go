@@ -200,7 +200,9 @@ func TestWhatIsDeliveredAfterASendHasFailed(t *testing.T) {
 		q := start(t, t.TempDir(), d)
 		converse(t, q, putTwo)
 		reader, broken := io.Pipe()
-		reader.Close()
+		if err := reader.Close(); err != nil {
+			t.Fatal(err)
+		}
 		s := &session{queue: q, in: bufio.NewReader(strings.NewReader(reserve)), out: broken, watched: "default"}
 		if err := s.run(); err != nil {
 			t.Fatal(err)
