@@ -238,6 +238,9 @@ func load(t target.Target, client, line string) (scenarios.Scenario, error) {
 	if client == "" {
 		client = "pestle"
 	}
+	if !strings.HasPrefix(line, "faults:") { // the default would add channels with needs of their own
+		line += "\nfaults: []"
+	}
 	source := fmt.Sprintf("name: pair\ntarget: {kind: %s, nodes: %d}\nworkload: {client: %s, channels: [{name: a, consumers: 2, in_flight: 2}]}\n%s\nproperties: [no-data-corruption]\n",
 		t.Kind, t.Nodes, client, line)
 	return scenarios.Parse("pair.yaml", []byte(source), nil)

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"strings"
 
+	"pestle/faults"
 	"pestle/internal/form"
 	"pestle/scenarios"
 )
@@ -100,7 +101,7 @@ func featuresOf(p scenarios.Plan) *node {
 func phasesOf(ph scenarios.Phases, chaos int64) *node {
 	var quiet *node
 	for _, window := range ph.Quiet { // the scenario gets one window of that length, after its faults
-		length := max(window.To-window.From, ph.Recovery) // the window after episodes may be shorter than a scenario can state
+		length := max(window.To-window.From, ph.Recovery+faults.Settle) // the window after episodes may be shorter than a scenario can state
 		quiet = mapping("quiet", duration("every", chaos+2*length), duration("for", length))
 	}
 	return mapping("phases",
