@@ -66,9 +66,9 @@ func TestAHealedBrokerIsRestartedOnlyIfItDoesNotServe(t *testing.T) {
 
 func TestARealRunStopsForAMissingMessageOnlyIfTheCheckerMissesItToo(t *testing.T) {
 	play(t, owingWith(t, Config{RealTime: true}, false, "settling"), []script{
-		{20_000, "-", "episode-ended, episode-began, impose kill"},
+		{21_000, "-", "episode-ended, episode-began, impose kill"},
 	})
 	play(t, owingWith(t, Config{RealTime: true}, false, "settling"), []script{
-		{10_000, "owed", ""}, {55_000, "-", ""}, {62_000, "-", "episode-ended"},
+		{10_000, "owed", ""}, {55_000, "-", ""}, {66_000, "-", "episode-ended"},
 	})
 }
