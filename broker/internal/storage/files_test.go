@@ -3,6 +3,7 @@ package storage
 import (
 	"testing"
 
+	"pestle/broker/journal"
 	"pestle/broker/step"
 )
 
@@ -22,5 +23,27 @@ func TestTheNextFileCanWaitOnlyWhileNothingNeedsIt(t *testing.T) {
 		if change(w); w.NextFileCanWait() != (name == "") {
 			t.Errorf("%q: NextFileCanWait is %v", name, w.NextFileCanWait())
 		}
+	}
+}
+
+// A file with its most messages has no room while the next file exists. A record that was turned away for that
+// reason fits once the next file is dropped, so the step must try it again.
+func TestDroppingASmallNextFileIsProgress(t *testing.T) {
+	const size = 16 << 10
+	w := &Writer{Loop: &step.Loop{}, Files: []*File{{Seq: 1, Size: size}}, At: size / 4, next: &File{Seq: 2, Size: size}}
+	w.Config.FileSize = size
+	w.Current().Live = w.maxMessages()
+	w.expected.least = 2 * size
+	record := journal.Record{Payload: make([]byte, 100)}
+	if _, fits := w.Put(record); fits {
+		t.Fatal("a file with its most messages takes a record")
+	}
+	before := w.Progress()
+	w.Write(step.Time{}, true, true, &step.Effects{})
+	if w.Progress() == before {
+		t.Error("no progress is reported")
+	}
+	if _, fits := w.Put(record); !fits {
+		t.Error("the record does not fit after the next file was dropped")
 	}
 }

@@ -68,6 +68,7 @@ func (w *Writer) dropSmallFiles(fx *step.Effects) {
 	if w.next != nil && w.next.Size < least && !w.sealing {
 		fx.Add(step.Effect{Kind: step.FxRemove, File: w.next.Seq})
 		w.next = nil
+		w.Progressed() // The current file may take records again; see Room.
 	}
 }
 
