@@ -92,6 +92,24 @@ func TestAllowancesFollowTheRun(t *testing.T) {
 	}
 }
 
+// A leader may send a delivery just before a seek. If that packet is lost, the delivery arrives after the seek's response.
+func TestLostPacketDelaysADeliveryPastASeek(t *testing.T) {
+	const before = retained + ordered + "1000 pub 1; 1010 done 1 1; 1100 pub 2; 1110 done 1 2; 2990 pub 3; 3000 seek t/c to=earliest;"
+	const after = "3510 done 1 1 attempts=1; 3520 done 1 2 attempts=1; 3530 done 1 3 attempts=1" + end
+	for steps, isLegal := range map[string]bool{
+		"5 delays client=3ms peer=101ms; 3150 get 1 3;": true,
+		"5 delays client=3ms peer=101ms; 3250 get 1 3;": false,
+		"5 delays client=3ms peer=40ms; 3150 get 1 3;":  false,
+		"3150 get 1 3;": false,
+	} {
+		found, err := parse(t, before+steps+after, "?").violations()
+		overtakes := slices.ContainsFunc(found, func(v Finding) bool { return v.Rule == KeyOutOfOrder })
+		if err != nil || isLegal && len(found) > 0 || !isLegal && !overtakes {
+			t.Errorf("%s gives %+v (error: %v)", steps, found, err)
+		}
+	}
+}
+
 func TestListingMayBeStaleUntilItsGroupHasALeader(t *testing.T) {
 	const script = cluster + away + "2990 pub 1; 3000 leader group=1; !3500 leader group=1 broker=c voters=3; ?7900 leader group=1 broker=c voters=3; 8000 peek t/c => done=1"
 	if found, err := parse(t, script, "?").violations(); len(found) == 0 || found[0].Rule != WrongListing {

@@ -75,8 +75,9 @@ func (c *connection) addLeases() {
 		case *queue.Delivery:
 			if k := ch.trackAt(r.Pos); k != nil && k.number == r.Number { // otherwise two messages share an ID, and topic.see has reported that
 				l := &lease{track: k, conn: c, index: len(c.leases), pull: pulls, attempts: r.Attempts, size: r.Size, at: e.at, resets: ch.disturbances}
-				l.decided = min(e.at, max(c.decidedAfter(e.at), k.stored.from))
-				l.sent = max(l.decided, c.openedAt)
+				inTime := c.decidedAfter(e.at)
+				l.decided = min(e.at, max(c.delays.before(inTime, ch.overdue), k.stored.from))
+				l.sent = max(l.decided, inTime, c.openedAt)
 				c.leases, ch.leases = append(c.leases, l), append(ch.leases, l)
 			}
 		case *queue.Answer:

@@ -124,6 +124,7 @@ type timing struct {
 	wakeUp   int64 // for a timer to fire and its effect to travel
 	commit   int64 // until all brokers have applied a consumer's answer
 	patience int64 // to give a waiting message to an idle consumer
+	overdue  int64 // beyond transit, for a delivery in a run whose network is slower than that or loses packets
 }
 
 // newTiming returns the timing of a run. Its measured delays may be nil.
@@ -141,7 +142,8 @@ func newTiming(e Environment, measured *queue.Delays) timing {
 }
 
 // shrinkTo lowers the allowances to what the steps of a broker take if each has its longest delay.
-// Only reads can raise them, because a plan's disk may be too slow for its workload.
+// Only reads can raise them, because a plan's disk may be too slow for its workload. A network that
+// exceeds them explains only that a delivery comes from an older state.
 func (t *timing) shrinkTo(d queue.Delays) {
 	const (
 		handling    = 2 * millisecond   // in the queues of the brokers' event loops
@@ -151,7 +153,9 @@ func (t *timing) shrinkTo(d queue.Delays) {
 	)
 	entry := 3*d.Write + 2*d.Peer // it may wait for the previous sync and for a new file
 	reads := 2 * d.Read           // of an index page and of a message
-	t.transit = min(t.transit, handling+d.Client+2*d.Peer) + reads
+	trip := handling + d.Client + 2*d.Peer
+	t.overdue = max(0, trip-t.transit)
+	t.transit = min(t.transit, trip) + reads
 	t.wakeUp = min(t.wakeUp+reads, t.transit+d.Timer)
 	commit := t.wakeUp + ledgerDelay + 2*entry // a channel has one uncommitted entry at a time
 	if d.Peer > 0 {
