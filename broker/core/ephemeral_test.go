@@ -183,3 +183,27 @@ func TestEphemeralTopic(t *testing.T) {
 		}
 	}
 }
+
+// Removing a node deletes the ephemeral channels that only it uses. A subscription that waits there for such a
+// channel to be opened is tried again at once, and not only with the next unrelated event.
+func TestRemovalWakesAWaitingSubscription(t *testing.T) {
+	c := newCluster(t, 3, step.Config{})
+	c.publish(1, "OK", "a")
+	c.pass(5 * second)
+	metaLead, dataLead := c.leader(0), c.leader(1)
+	removed := c.other(metaLead, dataLead)
+	c.cut = func(from, to uint64) bool { return from != metaLead && to != metaLead }
+	c.ephemeralAt(removed, 1)
+	r := c.nodes[removed]
+	if len(r.core.Meta.ByName["t"].Channels) != 1 || len(r.core.clients.Works) != 1 {
+		t.Fatal("the subscription does not wait for its channel: nothing was tested")
+	}
+	c.nodes[metaLead].request(step.Request{Kind: step.ReqReplace, Node: removed})
+	c.until("the node learns of its removal", func() bool { return r.core.Meta.Member(removed).Retired })
+	if len(r.core.clients.Works) != 1 {
+		t.Fatal("the subscription has ended: nothing was tested")
+	}
+	if changed := r.core.WakeNeedlessly(&step.Effects{}); changed != "" {
+		t.Errorf("waking the subscription has %s", changed)
+	}
+}
