@@ -13,7 +13,7 @@ func declareAckFinality() declaration {
 			Slug: AckFinality, Class: Safety,
 			Statement:  "a durably finished message is not delivered again on that channel, even after a crash or failover",
 			Needs:      "the history must prove that some finish (FIN) was durable; if a delivering broker exited, the proof must come before that exit or a failover",
-			Exemptions: "none; a fault can only delay the proof that a finish is durable",
+			Exemptions: "none; a fault can only delay the proof that a finish is durable, and time alone proves nothing for a finish that a disk error may have met",
 			Headline:   "Message {id} was delivered again after its consumer had finished it",
 		},
 		causes: []Cause{

@@ -13,6 +13,8 @@ func (c *Checker) processNote(e *history.Event) error {
 		c.recordDisconnected(e)
 	case history.NoteStopped:
 		c.recordExit(e.Src)
+	case history.NoteCutShort:
+		c.run.suspected, c.run.isCutShort = nil, true
 	case history.NoteUnread:
 		if s := c.run.streamNamed(e.Topic, e.Channel); s != nil {
 			c.consuming.close(s, resting)

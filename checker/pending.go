@@ -27,6 +27,9 @@ type suspicions struct {
 // judgeLater runs judge on a property's findings once lag has passed, or earlier on a copy of
 // them for a verdict. The lag must be one of a few constants.
 func (r *run) judgeLater(f *findings, lag int64, judge func(*findings)) {
+	if r.isCutShort {
+		return
+	}
 	i := 0
 	for i < len(r.suspected) && r.suspected[i].lag != lag {
 		i++

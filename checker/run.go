@@ -36,6 +36,7 @@ type run struct {
 	voters  int // Size of the cluster according to the latest membership note; 0 if there was none.
 	excuses
 	suspected       []suspicions     // Anomalies whose excuse may still be recorded.
+	isCutShort      bool             // The harness records no more faults or exits, so an anomaly's excuse would be missing.
 	resentAt        map[uint32]int64 // When each message of a compacted log was first sent again, by the hash of its ID.
 	wasReady        []bool           // Whether each broker has ever been ready, by broker number.
 	changes         []*excuse        // The excuse of each broker that is joining or leaving, by broker number.

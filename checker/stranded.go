@@ -11,6 +11,7 @@ import (
 // This file checks the wait with which the harness closes an episode. No fault is active, and each channel
 // must deliver the messages that were acked before the wait. A message has its lease, and then the recovery
 // bound. That time starts anew whenever its channel delivers another of those messages.
+// The same holds while one consumer is frozen, and the others of its channel must take over.
 
 // CauseMessageStranded is the code of drain for a message that missed that deadline, and is not proven lost.
 const CauseMessageStranded = "message-stranded"
@@ -26,6 +27,7 @@ type stranded struct {
 	calm      int64  // End of the last fault before the wait.
 	began     int64  // Start of the wait.
 	returns   int64  // Time for which a broker may keep a message for a lost consumer.
+	frozen    string // The consumer whose pause lasts through the wait, or "".
 	moves     []move // By channel.
 	nextCheck int64
 	isLate    bool // A message has missed its deadline, without any extension.
@@ -49,15 +51,19 @@ type strandedMessage struct {
 func (p *stranded) note(e *history.Event) {
 	switch e.What {
 	case history.NoteSettling:
-		p.episode, p.returns = e.Ref, e.Settling().Returns
+		wait := e.Settling()
+		p.episode, p.returns, p.frozen = wait.Episode, wait.Returns, wait.Frozen
 		p.calm, p.began = p.run.faults.lastEnded, e.T
+		if p.frozen != "" {
+			p.calm = e.T
+		}
 		p.moves = make([]move, len(p.run.streams))
 		p.nextCheck = e.T + p.run.cfg.Recovery
 	case history.NoteEpisodeEnded:
 		if end, _ := e.EpisodeEnd(); end.Unsettled {
 			p.check(true)
 		}
-		p.episode, p.isLate = 0, false
+		p.episode, p.isLate, p.frozen = 0, false, ""
 	}
 }
 
@@ -87,7 +93,12 @@ func (p *stranded) owedFrom(m *message, s *stream) int64 {
 
 // watch checks a wait that has lasted beyond the earliest deadline.
 func (p *stranded) watch() {
-	if p.episode != 0 && p.run.now >= p.nextCheck && p.run.faults.active == 0 {
+	if p.frozen != "" && p.run.faults.active == 0 { // the consumer goes on, and would hide what it has kept
+		p.check(true)
+		p.frozen = ""
+	}
+	isCalm := p.run.faults.active == 0 || p.frozen != "" && p.run.faults.active == 1
+	if p.episode != 0 && p.run.now >= p.nextCheck && isCalm {
 		p.nextCheck = p.run.now + strandedEvery
 		p.check(false)
 	}
@@ -129,9 +140,13 @@ func (p *stranded) checkMessage(m *message, s *stream, ends bool) {
 	if m.arrivals[s.slot].consumed {
 		what = "was not finished, and not delivered again"
 	}
+	calm := "no fault was active"
+	if p.frozen != "" {
+		calm = "the only fault was the pause of " + p.frozen
+	}
 	v := Violation{ID: m.String(), Channel: s.channel, T: due, Code: CauseMessageStranded, Detail: fmt.Sprintf(
-		"%s is lost or stranded after episode %d: it was acked at %s, and %s on %s by %s, although no fault was active since %s",
-		m, p.episode, p.run.at(m.ackedAt), what, s, p.run.at(due), p.run.at(p.calm))}
+		"%s is lost or stranded after episode %d: it was acked at %s, and %s on %s by %s, although %s since %s",
+		m, p.episode, p.run.at(m.ackedAt), what, s, p.run.at(due), calm, p.run.at(p.calm))}
 	switch {
 	case p.run.now > due+starvationLag, p.run.cfg.Exact:
 		m.arrivals[s.slot].stranded = true

@@ -97,12 +97,38 @@ func TestTheHazardsOfConnectionsVolumeAndReads(t *testing.T) {
 }
 
 func TestADiskErrorExcusesOnlyTheFinishesOfItsTime(t *testing.T) {
-	for finishedAt, want := range map[string]Status{"1200": Pass, "1600": Fail} {
+	for finishedAt, mustFail := range map[string]bool{"1200": false, "1600": true} {
 		lines := diskFull + finishedAt + " o1 consume p1-1 @1 target=broker-1;" + deliveredAgain
 		for _, p := range hazardVerdict(t, hazardConfig(1), lines).Properties {
-			if p.Slug == DeliveryGuarantee && p.Status != want {
-				t.Errorf("a finish at %s ms: %s, want %s", finishedAt, p.Status, want)
+			checksFinishes := p.Slug == DeliveryGuarantee || p.Slug == AckFinality
+			if checksFinishes && (p.Status == Fail) != mustFail {
+				t.Errorf("a finish at %s ms: %s is %s", finishedAt, p.Slug, p.Status)
 			}
+		}
+	}
+}
+
+// The harness kills the consumers of an interrupted run, and the broker delivers their messages again.
+func TestARunThatIsCutShortExplainsItsLastRedeliveries(t *testing.T) {
+	for redeliveredAt, want := range map[string]int64{"1100": 1, "4990": 0, "5010": 0} {
+		lines := "1000 o1 consume p1-1 @1 target=broker-1; 1001 o1 lost p1-1 @1; 4900 p1 tick; 5000 h cut-short;" +
+			redeliveredAt + " o1 consume p1-1 @1 attempts=2 target=broker-1"
+		if got := hazardVerdict(t, hazardConfig(1), lines).property(t, DeliveryGuarantee).Total; got != want {
+			t.Errorf("a redelivery at %s ms: %d violations, want %d", redeliveredAt, got, want)
+		}
+	}
+}
+
+func TestAFrozenConsumerMustNotKeepItsMessages(t *testing.T) {
+	const frozen = `1000 o1 consume p1-1 @1 target=broker-1; 1001 o1 lost p1-1 @1;
+		2000 h fault pause consumer-ordered-1 effective 1; 2001 h settling defer=5000 target=consumer-ordered-1;
+		8000 p1 tick; 11500 p1 tick; 15000 p1 tick; 17900 p1 tick; 18000 h fault pause consumer-ordered-1 ended 1;`
+	cfg := hazardConfig(1)
+	cfg.Streams[0].Consumers = append(cfg.Streams[0].Consumers, "consumer-ordered-2")
+	for takenOverAt, want := range map[string]int64{"10900": 0, "19000": 1} {
+		lines := frozen + takenOverAt + " o2 consume p1-1 @1 attempts=2 target=broker-1"
+		if got := hazardVerdict(t, cfg, lines).property(t, Drain).Total; got != want {
+			t.Errorf("taken over at %s ms: %d violations, want %d", takenOverAt, got, want)
 		}
 	}
 }

@@ -70,12 +70,16 @@ func (e *Event) EpisodeEnd() (EpisodeEnd, bool) {
 type Settling struct {
 	Episode int   // the episode's number in the plan, from 1
 	Returns int64 // how long a broker may keep a message for a lost consumer, in ns
+	// Frozen is a consumer that stays paused during the wait, or "". Its channel has another consumer.
+	Frozen string
 }
 
 // Note returns the line of the history.
 func (x Settling) Note() Event {
-	return Event{Ev: Note, What: NoteSettling, Ref: x.Episode, Defer: x.Returns}
+	return Event{Ev: Note, What: NoteSettling, Ref: x.Episode, Defer: x.Returns, Target: x.Frozen}
 }
 
 // Settling returns the content of a NoteSettling.
-func (e *Event) Settling() Settling { return Settling{Episode: e.Ref, Returns: e.Defer} }
+func (e *Event) Settling() Settling {
+	return Settling{Episode: e.Ref, Returns: e.Defer, Frozen: e.Target}
+}

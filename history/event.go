@@ -127,6 +127,7 @@ const (
 	NoteAbsent       = "absent"       // Target did not become ready or join within its bound; Text has the log tail
 	NoteSlowStop     = "slow-stop"    // the broker Target was no longer needed, did not shut down in time, and was killed
 	NoteStarved      = "starved"      // the broker Target waited for a CPU, and had none, for Defer ns just before this line
+	NoteCutShort     = "cut-short"    // the run ends before its plan does, and the harness now kills every process without a further line
 	NoteSettled      = "settled"      // the background clients finished their initial publishes, which took Defer ns
 	NoteMemory       = "memory"       // Target uses Size bytes and has Held entries in its lookup tables while no message is queued or in flight
 	NoteStorage      = "storage"      // Target uses Size bytes of disk after it had time to reclaim space

@@ -110,8 +110,12 @@ func (f *brokerFailure) provesFailureOf(h checker.Hazard) bool {
 func (f *brokerFailure) hazardsOf(s Suspect) (names []string) {
 	if blow := f.fault(s.Fault); !blow.hitsBroker() {
 		role, _ := faults.RoleOf(blow.links[0][0])
-		if role == faults.Consumer && s.Kind == faults.Kill {
+		episode, _ := f.episode(s.Episode)
+		switch {
+		case role == faults.Consumer && s.Kind == faults.Kill:
 			return []string{checker.HazardRedelivery}
+		case episode.FreezesConsumer():
+			return []string{checker.HazardLeaseExpiry}
 		}
 		return nil
 	}

@@ -245,6 +245,9 @@ func (m *Machine) episodeFaultTookEffect(a *action, at int64) {
 		e.struckAt = cmp.Or(at, m.now)
 		e.met = m.messagesIn(e.Queue, m.now)
 	}
+	if e.FreezesConsumer() {
+		m.beginTakeOver(a.on)
+	}
 }
 
 // episodeFaultEnded records the end of a fault that took effect. The return of a consumer disturbs no delivery.
@@ -322,12 +325,13 @@ func (m *Machine) hasFellowConsumer(p *process) bool {
 	return len(consumers) > 1 && slices.Contains(consumers, p)
 }
 
-// aimAtHolder gives a kill for good to the consumer that holds the most messages. A broker may
+// aimAtHolder gives a kill for good, or the pause of a consumer, to the consumer that holds the most messages. A broker may
 // deliver to only one consumer of a channel.
 func (m *Machine) aimAtHolder(s episodeStep) {
 	channel := m.episodes.current.Channel
 	consumers := m.consumersOf(channel)
-	if !s.faults[0].ForGood || len(consumers) == 0 {
+	needsHolder := s.faults[0].ForGood || m.episodes.current.FreezesConsumer()
+	if !needsHolder || len(consumers) == 0 {
 		return
 	}
 	held := func(p *process) int64 { return m.episodes.messages.Held(channel, p.Name) }

@@ -61,6 +61,18 @@ func (m *Machine) beginSettling() {
 	m.record(history.Settling{Episode: e.number, Returns: m.plan.ReturnWithin(e.Episode)}.Note())
 }
 
+// beginTakeOver lets the other consumers answer again, and tells the checker to expect the messages of
+// the frozen one.
+func (m *Machine) beginTakeOver(frozen *process) {
+	e := &m.episodes.current
+	for _, p := range e.told {
+		if p != frozen && p.ready && !p.asked {
+			m.do(Effect{Kind: Release, Process: p.Name})
+		}
+	}
+	m.record(history.Settling{Episode: e.number, Returns: m.plan.ReturnWithin(e.Episode), Frozen: frozen.Name}.Note())
+}
+
 // awaitMessages reports whether the wait for the messages is over.
 func (m *Machine) awaitMessages() (over bool) {
 	e := &m.episodes.current

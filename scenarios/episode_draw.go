@@ -119,6 +119,16 @@ func (x episodeSpace) needs() []need {
 	return list
 }
 
+// alternatingNeeds lists the episodes that only the odd seeds have. They take time, as does the frozen
+// consumer of the even seeds. An idle broker may put off a write until its next request.
+func (x episodeSpace) alternatingNeeds(turn uint64) []need {
+	if !x.thorough || turn%2 == 1 {
+		return nil
+	}
+	empty, crash := []faults.Evidence{faults.Empty}, []faults.Kind{x.restart()}
+	return []need{{queues: empty, blows: crash, victims: []string{victimAll, ""}}}
+}
+
 // partitionNeeds lists the episodes that cut the leader off. A leader that has acknowledged messages alone
 // may pass them on when it returns, so only a crash in between shows that they were at risk.
 func (x episodeSpace) partitionNeeds(crash []faults.Kind) (list []need) {
@@ -161,8 +171,8 @@ func (x episodeSpace) draw(seed uint64, further int) (drawn []drawnEpisode) {
 	}
 	round, turn := (seed-1)/seedsPerRound, (seed-1)%seedsPerRound
 	d := newDealer(x.list(), stream(round, []string{"episodes"}, "preference"), 4*(len(needs)+further))
-	for range turn + 1 {
-		drawn = d.deal(needs, further)
+	for earlier := range turn + 1 {
+		drawn = d.deal(slices.Concat(needs, x.alternatingNeeds(earlier)), further)
 	}
 	// The needed partitions stay in front, while each broker still has the producer that began with it.
 	rest := drawn

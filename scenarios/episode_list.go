@@ -32,7 +32,7 @@ func listedEpisodeKeys() []form.Key {
 		choice("impairment", impairments(), "What hinders the brokers or breaks their clients' connections before the blow. The default is nothing."),
 		blow,
 		choice("moment", moments(), "When the blow comes. With an impairment, the default is during, or restart-inside for failing-reads. Without one, only in-recovery is allowed, which adds a second blow."),
-		choice("victim", victims(), "Who gets the blow. In a cluster, the default is all. With consumer, the last episode kills a consumer that holds messages."),
+		choice("victim", victims(), "Who gets the blow. In a cluster, the default is all. With consumer, one that holds messages is paused, or in the last episode killed, and the others must take over."),
 		{Path: episodesKey + "[].channel", Shape: form.Name, About: "The channel whose messages wait or are held. The default is the channel with the fewest consumers, or with the most if the victim is consumer."},
 		{Path: episodesKey + "[].broker", Shape: form.Number, Lo: 1, Hi: maxListedBroker, About: "The number of the victim one. By default the seed draws it."},
 		choice("long", onOrOff, "Whether the partition, or else the outage, lasts beyond phases.recovery. A stall of the connections, or the outage of a single broker, lasts beyond the lease."),
@@ -107,11 +107,14 @@ func (s Scenario) writeListedEpisodes(seed uint64, w *stepWriter) {
 		if e.hasAnyOf(s.avoided.parts) {
 			continue
 		}
-		if e.Victim == VictimConsumer {
+		switch {
+		case e.FreezesConsumer():
+			w.writeFreeze(e.Channel)
+		case e.Victim == VictimConsumer:
 			w.writeHandover(e.Channel, true)
-			continue
+		default:
+			w.write(drawnEpisode{e, recipe{needed: true, listed: true}}, stream(seed, []string{episodesKey, strconv.Itoa(i)}, "details"))
 		}
-		w.write(drawnEpisode{e, recipe{needed: true, listed: true}}, stream(seed, []string{episodesKey, strconv.Itoa(i)}, "details"))
 	}
 }
 
@@ -168,14 +171,16 @@ func (s Scenario) whyNotListed(e Episode, isLast bool) (key, why string) {
 		return "victim", "is " + e.Victim + ", but the target has one broker; remove it"
 	case !slices.Contains(allowed, e.Victim):
 		return "victim", "is " + e.Victim + ", but Pestle cannot see this system's leader; write one, majority or all"
-	case e.Victim == VictimConsumer && e != handover:
-		return "victim", "is consumer; write {queue: held, blow: kill, victim: consumer}, to which only a channel can be added"
-	case e.Victim == VictimConsumer && !isLast:
+	case e.Victim == VictimConsumer && e != handover && e != freezeOn(e.Channel):
+		return "victim", "is consumer; write {queue: held, blow: kill, victim: consumer} or the same with a pause, to which only a channel can be added"
+	case e == handover && !isLast:
 		return "victim", "is consumer, and that consumer may never return; make this the last episode"
 	case e.Channel != "" && !e.hasChannel():
 		return "channel", "does not apply to the queue " + string(e.Queue) + "; remove it"
 	case e.Channel != "" && !slices.Contains(channels, e.Channel):
 		return "channel", "is " + e.Channel + "; allowed: " + strings.Join(channels, ", ")
+	case e.FreezesConsumer() && len(s.most.consumersOf(e.Channel)) < 2:
+		return "victim", "is consumer, but the channel " + e.Channel + " has no other consumer that could take over; add one"
 	case e.Queue == faults.Delayed && !s.most.delaysMessages():
 		return "queue", "is delayed, but no message is delayed: " + s.delayAdvice()
 	case e.cutsLinks() && !clustered(s.Target):

@@ -176,7 +176,12 @@ func (s Scenario) addHandover(w *stepWriter, p *Plan) {
 	}
 	if !s.listsEpisodes() && !slices.Contains(s.omittedParts, VictimConsumer) {
 		w.at = p.Phases.Chaos + faults.Clearance
-		w.writeHandover(p.Workload.channelFor(handoverChannel, slices.MaxFunc), s.hasHazardFaults())
+		channel := p.Workload.channelFor(handoverChannel, slices.MaxFunc)
+		if s.hasHazardFaults() && w.drawsFreeze(channel) {
+			w.writeFreeze(channel)
+			w.at += faults.Clearance
+		}
+		w.writeHandover(channel, s.hasHazardFaults())
 		p.Phases.Chaos = w.at + faults.Clearance
 	}
 	p.Faults = appendFaults(p.Faults, w.faults)

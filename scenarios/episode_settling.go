@@ -57,6 +57,8 @@ func (p Plan) SettledChannels() []string {
 func (p Plan) ReturnWithin(e Episode) int64 {
 	_, leaseless := p.Target.Refuses("", target.Lease)
 	switch {
+	case e.FreezesConsumer(): // the broker may keep choosing that consumer until it takes it for dead
+		return p.Workload.MsgTimeout + deadPeerWithin
 	case leaseless && e.breaksConnections():
 		return deadPeerWithin
 	case leaseless:
@@ -73,6 +75,9 @@ func (e Episode) SettlesDelays() bool { return e.Queue == faults.Delayed || e.Ha
 
 // HasOnlyDiskErrors reports whether the episode's disk errors heal without a blow.
 func (e Episode) HasOnlyDiskErrors() bool { return e.Blow == NoBlow && e.hasDiskErrors() }
+
+// FreezesConsumer reports whether the episode pauses a consumer until the others have taken over.
+func (e Episode) FreezesConsumer() bool { return e.Victim == VictimConsumer && e.Blow == faults.Pause }
 
 // KeepsConsumers reports whether the consumers of all channels take part in the episode, and none is killed.
 func (e Episode) KeepsConsumers() bool { return e.Blow == NoBlow || e.breaksConnections() }

@@ -9,6 +9,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history/random"
+	"pestle/internal/finding"
 	"pestle/systems/target"
 )
 
@@ -25,6 +26,8 @@ const (
 	// heldToAnswer is the number of held messages of which some are nearly always requeued. It also uses up
 	// the credit of the usual consumers, whose connections are then idle.
 	heldToAnswer = 60
+	// idleFor is the time for which an empty queue stays idle. The last finishes must then be durable.
+	idleFor = finding.SettleTime + 500*millisecond
 	// floodWithin bounds the time for a large backlog, once it is large enough to count.
 	floodWithin = 10 * second
 	// stepWithin bounds a wait for Pestle's own steps, which are slow only on a busy machine.
@@ -177,6 +180,9 @@ func (w *stepWriter) prepareQueue() {
 	switch w.Queue {
 	case faults.Empty:
 		w.await(when(faults.Empty, 0, min(load.maxMessageDelay()+briefWithin, longestIsolation)))
+		if w.space.thorough && w.Impairment == "" {
+			w.await(when(faults.Elapsed, 0, idleFor))
+		}
 	case faults.Waiting:
 		w.await(when(faults.Waiting, enoughMessages, w.stateWithin()))
 	case faults.Held:
@@ -439,22 +445,4 @@ func (w *stepWriter) addAtFileOperation(f faults.Fault, operation string, victim
 		f.Anchor.After = &faults.Event{Point: operation + " " + files, Count: 1, Process: name}
 		w.faults = append(w.faults, f)
 	}
-}
-
-// writeHandover adds the episode in which a consumer dies while it holds messages. If another consumer of its
-// channel must take over, it never returns.
-func (w *stepWriter) writeHandover(channel string, required bool) {
-	e := Episode{Queue: faults.Held, Blow: faults.Kill, Victim: VictimConsumer, Channel: channel}
-	w.begin(drawnEpisode{e, recipe{needed: required}}, nil)
-	noticed := longestSession
-	if w.space.has(target.Lease) {
-		noticed = min(w.plan.Workload.MsgTimeout, longestIsolation)
-	}
-	consumers := w.plan.Workload.consumersOf(channel)
-	f := faults.Fault{Kind: faults.Kill, For: noticed + 2*second, ForGood: len(consumers) > 1 && !w.space.isFragile(target.FragileHandover)}
-	if f.ForGood {
-		f.Until = []faults.Condition{when(faults.TakenOver, 0, f.For)}
-	}
-	w.await(when(faults.Held, w.mostHeld(), w.stateWithin()))
-	w.add(f, consumers[0])
 }

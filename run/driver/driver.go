@@ -239,6 +239,9 @@ func runRevealed(ctx context.Context, o Options) (Outcome, error) {
 		Interrupted: !l.over && l.failed == nil, Privileged: runclock.Read().Privileged,
 	}
 	out.AddGaps(slices.Concat(l.machine.Gaps(), l.files.gaps())...)
+	if !l.over {
+		l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteCutShort}))
+	}
 	err := errors.Join(l.failed, l.shutDown())
 	out.Notes = l.powerLossNotes()
 	return out, err

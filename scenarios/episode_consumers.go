@@ -1,0 +1,51 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"pestle/faults"
+	"pestle/systems/target"
+)
+
+// This file writes the episodes that strike a consumer.
+
+// writeHandover adds the episode in which a consumer dies while it holds messages. If another consumer of its
+// channel must take over, it never returns.
+func (w *stepWriter) writeHandover(channel string, required bool) {
+	e := Episode{Queue: faults.Held, Blow: faults.Kill, Victim: VictimConsumer, Channel: channel}
+	w.begin(drawnEpisode{e, recipe{needed: required}}, nil)
+	noticed := longestSession
+	if w.space.has(target.Lease) {
+		noticed = min(w.plan.Workload.MsgTimeout, longestIsolation)
+	}
+	consumers := w.plan.Workload.consumersOf(channel)
+	f := faults.Fault{Kind: faults.Kill, For: noticed + 2*second, ForGood: len(consumers) > 1 && !w.space.isFragile(target.FragileHandover)}
+	if f.ForGood {
+		f.Until = []faults.Condition{when(faults.TakenOver, 0, f.For)}
+	}
+	w.await(when(faults.Held, w.mostHeld(), w.stateWithin()))
+	w.add(f, consumers[0])
+}
+
+func freezeOn(channel string) Episode {
+	return Episode{Queue: faults.Held, Blow: faults.Pause, Victim: VictimConsumer, Channel: channel}
+}
+
+// drawsFreeze reports whether the seed has the episode of writeFreeze. It takes a whole lease, so every
+// second seed has it. Without leases, it would take as long as the broker's timeout for dead peers.
+func (w *stepWriter) drawsFreeze(channel string) bool {
+	x := w.space
+	canTakeOver := len(w.plan.Workload.consumersOf(channel)) > 1 && !x.isFragile(target.FragileHandover)
+	return w.plan.Seed%2 == 0 && canTakeOver && x.has(target.Lease) && !freezeOn(channel).hasAnyOf(x.leftOut)
+}
+
+// writeFreeze adds the episode in which a consumer holds messages and falls silent, while its connection
+// stays open. It goes on once another consumer has got those messages.
+func (w *stepWriter) writeFreeze(channel string) {
+	e := freezeOn(channel)
+	w.begin(drawnEpisode{e, recipe{}}, nil)
+	within := w.plan.ReturnWithin(e) + 2*w.plan.Phases.Recovery + stepWithin/2 // a busy machine extends the deadline
+	until := []faults.Condition{when(faults.TakenOver, 0, within)}
+	w.await(when(faults.Held, w.mostHeld(), w.stateWithin()))
+	w.add(faults.Fault{Kind: faults.Pause, For: within, Until: until}, w.plan.Workload.consumersOf(channel)[0])
+}
