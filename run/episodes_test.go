@@ -114,10 +114,8 @@ func TestACrashIsRepeatedIfItsVictimHasJustExited(t *testing.T) {
 	})
 }
 
-func TestAKillForGoodHitsTheConsumerThatHoldsMessages(t *testing.T) {
-	kill := until(stepOf(1, 1000, faults.Kill, "consumer-a-1", twoOf(faults.Held)), faults.TakenOver)
-	kill.ForGood = true
-	plan := episodePlan(kill)
+// withTwoHolders returns a machine whose two consumers hold what they get. The second has m1, and m2 is next.
+func withTwoHolders(t *testing.T, plan scenarios.Plan) *Machine {
 	plan.Workload.Consumers = append(plan.Workload.Consumers, scenarios.Consumer{Name: "consumer-a-2", Channel: "a"})
 	m := New(Config{Plan: plan})
 	play(t, m, []script{
@@ -127,6 +125,15 @@ func TestAKillForGoodHitsTheConsumerThatHoldsMessages(t *testing.T) {
 		{0, "began producer-1", "phase warm-up"}, {0, "acks 2", "phase chaos"},
 		{1000, "-", "episode-began, hold consumer-a-1, hold consumer-a-2, rush producer-1"},
 		{1100, "published m1", ""}, {1100, "published m2", ""}, {1100, "delivered m1 consumer-a-2", ""},
+	})
+	return m
+}
+
+func TestAKillForGoodHitsTheConsumerThatHoldsMessages(t *testing.T) {
+	kill := until(stepOf(1, 1000, faults.Kill, "consumer-a-1", twoOf(faults.Held)), faults.TakenOver)
+	kill.ForGood = true
+	m := withTwoHolders(t, episodePlan(kill))
+	play(t, m, []script{
 		{1100, "delivered m2 consumer-a-2", "impose kill"}, {1200, "touched 1 consumer-a-2", "kill effective of consumer-a-2"},
 		{1200, "exited consumer-a-2 killed", "release consumer-a-1, release producer-1"},
 		{1300, "delivered m1 consumer-a-1", ""}, {1400, "delivered m2 consumer-a-1", "kill ended of consumer-a-2"},
@@ -134,4 +141,15 @@ func TestAKillForGoodHitsTheConsumerThatHoldsMessages(t *testing.T) {
 	if !m.process("consumer-a-2").retired {
 		t.Error("the consumer will be started again")
 	}
+}
+
+func TestAFrozenConsumerGoesOnOnceAnotherHasItsMessages(t *testing.T) {
+	plan := episodePlan(until(stepOf(1, 1000, faults.Pause, "consumer-a-1", twoOf(faults.Held)), faults.TakenOver))
+	plan.Episodes[0] = scenarios.Episode{Queue: faults.Held, Blow: faults.Pause, Victim: scenarios.VictimConsumer, Channel: "a"}
+	play(t, withTwoHolders(t, plan), []script{
+		{1100, "delivered m2 consumer-a-2", "impose pause"},
+		{1200, "touched 1 consumer-a-2", "pause effective of consumer-a-2, release consumer-a-1, release producer-1, settling consumer-a-2"},
+		{1200, "imposed 1", ""},
+		{9000, "delivered m1 consumer-a-1", ""}, {9100, "delivered m2 consumer-a-1", "lift pause"},
+	})
 }

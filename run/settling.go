@@ -61,7 +61,7 @@ func (m *Machine) beginSettling() {
 	m.record(history.Settling{Episode: e.number, Returns: m.plan.ReturnWithin(e.Episode)}.Note())
 }
 
-// beginTakeOver lets the other consumers answer again, and tells the checker to expect the messages of
+// beginTakeOver returns the other clients to their usual pace, and tells the checker to expect the messages of
 // the frozen one.
 func (m *Machine) beginTakeOver(frozen *process) {
 	e := &m.episodes.current

@@ -60,6 +60,7 @@ func TestAListedEpisodeThatCannotRunIsRefused(t *testing.T) {
 		"episodes: [{blow: kill, model: total}]":                                     "episodes.0.model applies only to a power loss",
 		"episodes: [{blow: stop, moment: in-recovery, again: at-start}]":             "needs a kill or a power loss",
 		"episodes: [{queue: held, blow: kill, victim: consumer}, {blow: kill}]":      "make this the last episode",
+		"episodes: [{queue: held, blow: pause, victim: consumer, channel: ordered}]": "has no other consumer that could take over",
 		cluster + "episodes: [{blow: kill, victim: one, broker: 4}]":                 "the cluster has 3 brokers",
 		cluster + "episodes: [{blow: kill}, {blow: stop, error: full-disk}]":         "episodes.1.error applies only to impairment: failing-writes",
 		cluster + "episodes: [{queue: waiting, blow: power-loss, victim: consumer}]": "only a channel can be added",

@@ -330,3 +330,17 @@ func TestAnExistingClusterGetsALargeBacklogOnlyFromAListedEpisode(t *testing.T) 
 		}
 	}
 }
+
+func TestSeedsAlternateBetweenAnIdleBrokerAndAFrozenConsumer(t *testing.T) {
+	isIdle := func(c faults.Condition) bool { return c.For == faults.Elapsed && c.Within == idleFor }
+	killsIdleBroker := func(f faults.Fault) bool { return f.Kind == faults.Kill && slices.ContainsFunc(f.Await, isIdle) }
+	for _, p := range plansOf(t, "hazards", WorldSim, 11, 4) {
+		isEven := p.Seed%2 == 0
+		if slices.ContainsFunc(p.Episodes, Episode.FreezesConsumer) != isEven {
+			t.Errorf("seed %d: only even seeds must freeze a consumer", p.Seed)
+		}
+		if !isEven && !slices.ContainsFunc(p.Faults, killsIdleBroker) {
+			t.Errorf("seed %d kills no idle broker", p.Seed)
+		}
+	}
+}
