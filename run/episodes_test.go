@@ -148,8 +148,8 @@ func TestAFrozenConsumerGoesOnOnceAnotherHasItsMessages(t *testing.T) {
 	plan.Episodes[0] = scenarios.Episode{Queue: faults.Held, Blow: faults.Pause, Victim: scenarios.VictimConsumer, Channel: "a"}
 	play(t, withTwoHolders(t, plan), []script{
 		{1100, "delivered m2 consumer-a-2", "impose pause"},
-		{1200, "touched 1 consumer-a-2", "pause effective of consumer-a-2, release consumer-a-1, release producer-1, settling consumer-a-2"},
-		{1200, "imposed 1", ""},
+		{1200, "touched 1 consumer-a-2", "pause effective of consumer-a-2, settling consumer-a-2"},
+		{1200, "imposed 1", "release consumer-a-1, release consumer-a-2, release producer-1"},
 		{9000, "delivered m1 consumer-a-1", ""}, {9100, "delivered m2 consumer-a-1", "lift pause"},
 	})
 }

@@ -61,15 +61,9 @@ func (m *Machine) beginSettling() {
 	m.record(history.Settling{Episode: e.number, Returns: m.plan.ReturnWithin(e.Episode)}.Note())
 }
 
-// beginTakeOver returns the other clients to their usual pace, and tells the checker to expect the messages of
-// the frozen one.
+// beginTakeOver tells the checker that the other consumers now owe the messages of a frozen one.
 func (m *Machine) beginTakeOver(frozen *process) {
 	e := &m.episodes.current
-	for _, p := range e.told {
-		if p != frozen && p.ready && !p.asked {
-			m.do(Effect{Kind: Release, Process: p.Name})
-		}
-	}
 	m.record(history.Settling{Episode: e.number, Returns: m.plan.ReturnWithin(e.Episode), Frozen: frozen.Name}.Note())
 }
 
