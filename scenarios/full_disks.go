@@ -24,7 +24,18 @@ type FullDisks struct {
 	Keepers bool   `json:"keepers,omitempty"`
 	Restart bool   `json:"restart,omitempty"` // Whether all brokers are restarted once the disks are full.
 	Free    string `json:"free"`              // One of the constants Free*.
+
+	// Down says when one broker stops: one of the constants Down*, or empty for never. That broker
+	// starts again after the others have freed their disks, or have no space left to store each other's entries.
+	Down string `json:"down,omitempty"`
 }
+
+// Values of FullDisks.Down.
+const (
+	DownBeforeLoad = "before-load"
+	DownWithLoad   = "with-load"
+	DownWhenFull   = "when-full"
+)
 
 // Values of FullDisks.Free.
 const (
@@ -45,7 +56,7 @@ const (
 func fullDisksFeature() feature {
 	return feature{
 		name: "full-disks", stream: "full-disks", uncounted: true, apply: drawFullDisks,
-		about: "After the workload, producers overload a cluster with large messages in 4 to 12 Raft groups until all its disks are full. Consuming, emptying or deleting must then make it take publishes again. It includes peer-streams, and replaces overload. It applies only in simulation, and does not count towards few.features.",
+		about: "After the workload, producers overload a cluster with large messages in 4 to 12 Raft groups until all its disks are full. Consuming, emptying or deleting must then make it take publishes again, in half of the runs with one broker down. It includes peer-streams, and replaces overload. It applies only in simulation, and does not count towards few.features.",
 	}
 }
 
@@ -67,6 +78,7 @@ func drawFullDisks(r *random.Stream, p *Plan) {
 		Keepers:   r.Permille(300),
 		Restart:   r.Permille(300),
 		Free:      pick(r, []string{FreeByConsuming, FreeByEmptying, FreeByDeleting}),
+		Down:      pick(r, []string{"", "", "", DownBeforeLoad, DownWithLoad, DownWhenFull}),
 	}
 }
 
@@ -81,6 +93,8 @@ func (f *FullDisks) validate(p Plan) error {
 		return fmt.Errorf("it needs a file_size of at least %d bytes", minFilledFile)
 	case !slices.Contains([]string{FreeByConsuming, FreeByEmptying, FreeByDeleting}, f.Free):
 		return fmt.Errorf("free has the unknown value %q", f.Free)
+	case !slices.Contains([]string{"", DownBeforeLoad, DownWithLoad, DownWhenFull}, f.Down):
+		return fmt.Errorf("down has the unknown value %q", f.Down)
 	}
 	return firstError(
 		inRange("spare", f.Spare, 2*k.FileSize, 16*k.FileSize),
@@ -99,6 +113,9 @@ func (f *FullDisks) String() string {
 	}
 	if f.Keepers {
 		parts = append(parts, "dead letters and retention")
+	}
+	if f.Down != "" {
+		parts = append(parts, "one broker down: "+f.Down)
 	}
 	if f.Restart {
 		parts = append(parts, "a restart")

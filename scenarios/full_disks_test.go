@@ -15,7 +15,7 @@ func TestDrawnFullDisksAreValidAndHaveEveryShape(t *testing.T) {
 		}
 		all.WriteString(p.Simulation.FullDisks.String())
 	}
-	for _, want := range []string{FreeByConsuming, FreeByEmptying, FreeByDeleting, "dead letters", "a restart"} {
+	for _, want := range []string{FreeByConsuming, FreeByEmptying, FreeByDeleting, "dead letters", "a restart", DownBeforeLoad, DownWithLoad, DownWhenFull} {
 		if !strings.Contains(all.String(), want) {
 			t.Errorf("no seed has %q", want)
 		}
@@ -27,6 +27,7 @@ func TestInvalidFullDisks(t *testing.T) {
 		"peer_streams": func(p *Plan) { p.Simulation.PeerStreams = false },
 		"file_size":    func(p *Plan) { p.Target.Knobs.FileSize = minFilledFile / 2 },
 		"free":         func(p *Plan) { p.Simulation.FullDisks.Free = "wait" },
+		"down":         func(p *Plan) { p.Simulation.FullDisks.Down = "always" },
 		"spare":        func(p *Plan) { p.Simulation.FullDisks.Spare = 1 },
 		"size":         func(p *Plan) { p.Simulation.FullDisks.Size = p.Target.Knobs.FileSize },
 	} {

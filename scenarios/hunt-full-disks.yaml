@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=schema.json
 # A part of hunt. The workload only starts the cluster. Producers then fill all
-# disks at once, and freeing their messages must make the cluster writable again.
+# disks at once, and freeing their messages must make the cluster writable again,
+# in half of the seeds with one broker down.
 name: hunt-full-disks
 about: The disks of all brokers fill up under overload, and must be freed again.
 worlds: [sim]

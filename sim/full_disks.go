@@ -36,6 +36,11 @@ type fillRun struct {
 	clients *loadClients
 	body    []byte
 
+	up   []*broker // the members that run
+	down *broker   // the member that does not, or nil
+
+	hasLostOne bool // a member is down or has been
+
 	topics    []*filledTopic
 	producers []*filler
 	storedAt  int64 // time of the last acknowledgement
@@ -70,19 +75,32 @@ func (e *epilogue) checkFullDisks() {
 	if len(e.members) < 3 || e.halted() {
 		return
 	}
-	r := &fillRun{epilogue: e, FullDisks: e.plan.Simulation.FullDisks, clients: &loadClients{process: e.add("load", "", 0)}}
+	r := &fillRun{epilogue: e, up: e.members, FullDisks: e.plan.Simulation.FullDisks, clients: &loadClients{process: e.add("load", "", 0)}}
 	r.body = bytes.Repeat([]byte("x"), int(r.Size))
 	r.clients.node = r.clients
 	r.clients.start(e.now())
 	r.check = invariant.FreesSpace
 	r.createTopics()
 	r.limitCapacities()
+	if r.Down == scenarios.DownBeforeLoad || r.Down == scenarios.DownWithLoad {
+		r.stopOne()
+	}
+	if r.Down == scenarios.DownBeforeLoad {
+		r.sleep(noticeDownWithin)
+	}
 	r.fill()
+	if r.Down == scenarios.DownWhenFull {
+		r.stopOne()
+	}
 	if r.Restart {
 		r.restartAll()
 	}
 	r.freeMessages()
 	r.requireRoom()
+	if r.down != nil {
+		r.startDown()
+		r.requireRoom()
+	}
 	r.requirePublishes()
 	r.checkFileSizes()
 }
@@ -146,7 +164,7 @@ func (r *fillRun) fill() {
 
 func (r *fillRun) connectFiller(number int) *filler {
 	p := &filler{next: number}
-	p.conn = r.clients.dial(r.members[number%len(r.members)], func(n *nsq.Notice) {
+	p.conn = r.clients.dial(r.up[number%len(r.up)], func(n *nsq.Notice) {
 		switch {
 		case n.Kind == nsq.NoticePublished:
 			p.open[0].acked++
@@ -174,7 +192,7 @@ func (r *fillRun) offer(p *filler) {
 // nextMember returns the brokers in turn.
 func (r *fillRun) nextMember() *broker {
 	r.turn++
-	return r.members[r.turn%len(r.members)]
+	return r.up[r.turn%len(r.up)]
 }
 
 func (r *fillRun) subscribe(topic, channel string, answer func(*loadConn, nsq.MessageID)) *loadConn {
@@ -191,19 +209,19 @@ func (r *fillRun) subscribe(topic, channel string, answer func(*loadConn, nsq.Me
 
 // restartAll stops the brokers at once, and starts them again.
 func (r *fillRun) restartAll() {
-	for _, b := range r.members {
+	for _, b := range r.up {
 		b.post(r.now(), evTerminate, 0)
 	}
 	isRunning := func(b *broker) bool { return b.running }
-	if !r.await(epiloguePatience, func() bool { return !slices.ContainsFunc(r.members, isRunning) }) {
-		r.violate(r.members[0].name, "the brokers did not stop within %d s after their disks had filled up", epiloguePatience/second)
+	if !r.await(epiloguePatience, func() bool { return !slices.ContainsFunc(r.up, isRunning) }) {
+		r.violate(r.up[0].name, "the brokers did not stop within %d s after their disks had filled up", epiloguePatience/second)
 		return
 	}
-	for _, b := range r.members {
+	for _, b := range r.up {
 		b.start(r.now())
 	}
 	isStarting := func(b *broker) bool { return !b.ready }
-	r.await(epiloguePatience, func() bool { return !slices.ContainsFunc(r.members, isStarting) })
+	r.await(epiloguePatience, func() bool { return !slices.ContainsFunc(r.up, isStarting) })
 }
 
 // freeMessages frees every message in the way that the plan says.
@@ -232,8 +250,8 @@ func (r *fillRun) consumeAll() {
 		if i < 0 {
 			return
 		}
-		if t := r.topics[i]; r.now() >= end {
-			r.violate(r.members[0].name, "with full disks, only %d of the %d acknowledged messages of %s were delivered in %d s",
+		if t := r.topics[i]; r.isOverdue(&end) {
+			r.violate(r.up[0].name, "with full disks, only %d of the %d acknowledged messages of %s were delivered in %d s",
 				len(t.delivered), t.acked, t.name, freeWithin/second)
 		}
 	}
@@ -255,9 +273,9 @@ func (r *fillRun) connectConsumers() {
 // lags needs room for the new message too.
 func (r *fillRun) requireRoom() {
 	isFull := func(b *broker) bool { return b.core.IsDiskFull() }
-	for end := r.now() + freeWithin; !r.halted() && slices.ContainsFunc(r.members, isFull); r.pause() {
-		if r.now() >= end {
-			b := r.members[slices.IndexFunc(r.members, isFull)]
+	for end := r.now() + freeWithin; !r.halted() && slices.ContainsFunc(r.up, isFull); r.pause() {
+		if r.isOverdue(&end) {
+			b := r.up[slices.IndexFunc(r.up, isFull)]
 			r.violate(b.name, "the disk of %s is still full, %d s after all messages were freed", b.name, freeWithin/second)
 		}
 	}
@@ -274,7 +292,7 @@ func (r *fillRun) pause() {
 // requirePublishes requires that each broker takes a message of the load's size. It then takes a small
 // one for every topic.
 func (r *fillRun) requirePublishes() {
-	for _, b := range r.members {
+	for _, b := range r.up {
 		r.insist(func() *broker { return b }, "/pub?topic="+r.topics[0].name, string(r.body))
 	}
 	for _, t := range r.topics {
@@ -292,19 +310,24 @@ func (r *fillRun) insist(at func() *broker, target, body string) {
 		if response.Status == statusOK || response.Status == notFound && strings.HasPrefix(target, "/topic/delete") {
 			return
 		}
-		if r.now() >= end {
+		if r.isOverdue(&end) {
 			r.violate(b.name, "after the disks had filled up, POST %s failed for %d s, at last at %s with %d %s",
 				target, freeWithin/second, b.name, response.Status, bytes.TrimSpace(response.Body))
 		}
 	}
 }
 
-// checkFileSizes requires that no journal file exceeds the configured size by more than half.
+// checkFileSizes requires that no journal file exceeds the configured size by more than half. In place of a
+// broker that is down, another one may add what is left of its disk to a file, which is less than one more file.
 func (r *fillRun) checkFileSizes() {
 	configured := r.plan.Target.Knobs.FileSize
+	limit := configured * 3 / 2
+	if r.hasLostOne {
+		limit += configured
+	}
 	for _, b := range r.members {
 		for _, name := range b.disk.Files() {
-			if size, _ := b.disk.Size(name); 2*size > 3*configured && !r.halted() {
+			if size, _ := b.disk.Size(name); size > limit && !r.halted() {
 				r.reportViolation(r.now(), b.name, &invariant.Breach{Name: invariant.FileSize, Detail: fmt.Sprintf(
 					"%s has a journal file of %d bytes, although files are configured to have %d, and messages have %d", b.name, size, configured, r.Size)})
 			}

@@ -12,21 +12,27 @@ import (
 	"pestle/sim"
 )
 
-// Each way of freeing messages makes a cluster with full disks writable again, also after a restart.
+// Each way of freeing messages makes a cluster with full disks writable again, also after a restart and with
+// a broker down.
 func TestFullDisks(t *testing.T) {
 	testsize.Slow(t)
 	scenario, err := scenarios.Load("../scenarios/hunt-full-disks.yaml", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+	downs := []string{scenarios.DownBeforeLoad, scenarios.DownWithLoad, scenarios.DownWhenFull}
 	for i, free := range []string{scenarios.FreeByConsuming, scenarios.FreeByEmptying, scenarios.FreeByDeleting} {
-		for _, restart := range []bool{false, true} {
-			t.Run(fmt.Sprintf("%s/restart=%t", free, restart), func(t *testing.T) {
+		for _, c := range []struct {
+			restart bool
+			down    string
+		}{{false, ""}, {true, ""}, {false, downs[i]}} {
+			t.Run(fmt.Sprintf("%s/restart=%t/down=%s", free, c.restart, c.down), func(t *testing.T) {
 				p, err := scenarios.Expand(scenario, uint64(1+i))
 				if err != nil {
 					t.Fatal(err)
 				}
-				p.Simulation.FullDisks.Free, p.Simulation.FullDisks.Restart = free, restart
+				f := p.Simulation.FullDisks
+				f.Free, f.Restart, f.Down = free, c.restart, c.down
 				result, err := sim.Run(sim.Options{Plan: p, Sink: func(e *history.Event) error {
 					if e.What == history.NoteInvariant {
 						t.Error(e.Text)

@@ -13,6 +13,7 @@ const (
 	// FreesSpace requires that consuming, emptying and deleting keep working. When no channel, retention or
 	// dead-letter topic keeps a message any more, the cluster must take publishes again without larger disks.
 	FreesSpace = "frees-space"
-	// FileSize requires that no journal file exceeds its configured size by more than half meanwhile.
+	// FileSize requires that no journal file exceeds its configured size by more than half meanwhile. Once a
+	// broker has been down, a file may be larger by the configured size once more.
 	FileSize = "file-size"
 )

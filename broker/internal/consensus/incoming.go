@@ -209,7 +209,7 @@ func (c *Consensus) receiveState(from uint64, group uint32, d *codec.Decoder, fx
 			return nil // The response is stale.
 		}
 		record := groupState{conf: a.conf, chain: a.chain, whole: a.whole, shared: [][]byte{a.State}}.record(state.RecordSnapshot, group, a.index, a.term)
-		if !c.takeRoomForSnapshot(s, record.Size()) {
+		if !c.takeRoomForSnapshot(s, record.Size(), fx) {
 			a.waitForRoom()
 			return nil
 		}
@@ -346,7 +346,10 @@ func (c *Consensus) fetchIfDue(s *Replica) {
 func (c *Consensus) placePiece(s *Replica, fx *step.Effects) bool {
 	a, w := s.Incoming, c.writer
 	x := a.pieces[0]
-	if !w.SparesHalfOfReserve(journal.RecordSize(len(x.payload)) + w.ForSnapshots) {
+	if size := journal.RecordSize(len(x.payload)) + w.ForSnapshots; !w.SparesHalfOfReserve(size) {
+		if s.standsIn() {
+			w.ExtendFor(size, fx)
+		}
 		w.WantsFile = true
 		return false
 	}

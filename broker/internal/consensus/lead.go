@@ -105,6 +105,7 @@ func (t tickTimer) Expire(now step.Time, fx *step.Effects) {
 		c.watchLaggards(s, fx)
 		c.resignIfStuck(s, fx)
 		c.adoptTermIfFull(now, s, fx)
+		c.watchAbsentVoters(s)
 		if s.Leads {
 			c.tickLeader(s, fx)
 		} else if c.Hangs() > 0 && s.Group.Status().Leader { // The node was elected, but its first entry is stuck on the disk.

@@ -9,7 +9,7 @@ import (
 )
 
 // These fields are not totals. Times: Consensus.resumedAt, Replica.appendArrivedAt,
-// Replica.settled, Replica.outpaced. Budgets for each step: Replica.appliedNow. A reused buffer:
+// Replica.settled, Replica.outpaced, Replica.neededFor. Budgets for each step: Replica.appliedNow. A reused buffer:
 // Consensus.copies.
 
 // Miscounted checks the running totals of all groups against a recount. It describes the

@@ -57,6 +57,7 @@ type Replica struct {
 	room           snapshotRoom
 	declinedCommit uint64 // The leader's commit index when this node last declined entries for lack of disk space.
 	declinedSince  uint64 // Tick at which declinedCommit last changed.
+	neededFor      int    // Consecutive ticks for which this node has been full, and needed in place of an absent voter.
 
 	placed         uint64 // Journal batch that holds this group's last record.
 	recordedCommit uint64 // Commit index last recorded in the journal.

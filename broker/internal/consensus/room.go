@@ -85,7 +85,7 @@ func (c *Consensus) takeAppend(s *Replica, m *pb.Message, fx *step.Effects) bool
 	entries := s.newEntries(m)
 	size := recordBytes(entries)
 	if slices.ContainsFunc(entries, storesMessages) {
-		switch c.admitsAppend(s, m, size) {
+		switch c.admitsAppend(s, m, size, fx) {
 		case storage.Wait:
 			c.awaitRoom(size, fx)
 			return false
@@ -123,7 +123,7 @@ func (s *Replica) newEntries(m *pb.Message) []*pb.Entry {
 // A node that cannot create its next journal file declines messages that the other nodes
 // can commit without it. It keeps room for a snapshot, from which it learns which messages
 // are finished. Without that room, it could never free its disk.
-func (c *Consensus) admitsAppend(s *Replica, m *pb.Message, size int64) storage.Admission {
+func (c *Consensus) admitsAppend(s *Replica, m *pb.Message, size int64, fx *step.Effects) storage.Admission {
 	pending := c.queued + c.handed
 	if m.GetIndex() > s.Log.Last() && pending == 0 {
 		return storage.Admitted // Raft will reject the append, because earlier entries are missing.
@@ -136,6 +136,10 @@ func (c *Consensus) admitsAppend(s *Replica, m *pb.Message, size int64) storage.
 	}
 	last := m.GetIndex() + uint64(len(m.GetEntries()))
 	isNeeded := last > s.declinedCommit && c.Ticks-s.declinedSince >= needTicks
+	if s.standsIn() {
+		isNeeded = true
+		c.writer.ExtendFor(pending+size, fx)
+	}
 	if isNeeded && c.writer.SparesHalfOfReserve(pending+size) {
 		return storage.Admitted
 	}

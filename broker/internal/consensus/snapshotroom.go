@@ -3,6 +3,7 @@ package consensus
 import (
 	"pestle/broker/journal"
 	"pestle/broker/state"
+	"pestle/broker/step"
 )
 
 // A follower with a full disk learns from a snapshot which messages are finished, and only then can it
@@ -84,7 +85,7 @@ func (c *Consensus) freesOldestFile(s *Replica) bool {
 
 // takeRoomForSnapshot reports whether the journal may store the group's incoming snapshot, whose record
 // has the given size. A record that cannot be written would hold up the group until the disk has room.
-func (c *Consensus) takeRoomForSnapshot(s *Replica, size int64) bool {
+func (c *Consensus) takeRoomForSnapshot(s *Replica, size int64, fx *step.Effects) bool {
 	const commitRecord = journal.BatchHeaderSize + journal.RecordHeaderSize + hardSize
 	w := c.writer
 	size += int64(2+len(c.Replicas)) * commitRecord // two surround the snapshot, and the others free a file
@@ -92,6 +93,9 @@ func (c *Consensus) takeRoomForSnapshot(s *Replica, size int64) bool {
 		return true
 	}
 	if s.room.bytes == 0 || !w.Fits(size+w.ForSnapshots-int64(s.room.bytes)) || !c.freesOldestFile(s) {
+		if s.standsIn() {
+			w.ExtendFor(size+w.ForSnapshots, fx)
+		}
 		return false
 	}
 	s.room = snapshotRoom{spentIn: w.Current().Seq}

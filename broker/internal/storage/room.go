@@ -53,32 +53,3 @@ func (w *Writer) Fits(size int64) bool { return w.next != nil || w.Why == "" || 
 func (w *Writer) SparesHalfOfReserve(size int64) bool {
 	return w.next != nil || w.Room()-size >= w.reserve()/2
 }
-
-// extension is a request to lengthen a file.
-type extension struct {
-	token    uint64 // 0 if no request is outstanding
-	file     *File
-	from, to int64
-}
-
-// extendIfSpent lengthens the current file a little if its reserve is nearly spent and the next file cannot be
-// created. The disk usually has that much left. A file grows by at most a quarter of the usual size in this way.
-func (w *Writer) extendIfSpent(fx *step.Effects) {
-	f := w.Current()
-	if w.extension.token != 0 || w.Room() >= w.reserve()/4 || f.extended >= w.Config.FileSize/4 {
-		return
-	}
-	from := max(f.Size, w.At)
-	w.extension = extension{token: w.Token(), file: f, from: from, to: from + w.reserve()/2}
-	fx.Add(step.Effect{Kind: step.FxWrite, File: f.Seq, Offset: from, Data: make([]byte, w.reserve()/2), Token: w.extension.token})
-}
-
-// Extended handles the result of the write with which extendIfSpent has lengthened a file.
-func (w *Writer) Extended(ev step.Event) {
-	x := w.extension
-	w.extension = extension{}
-	if !ev.Failed {
-		x.file.Size = x.to
-		x.file.extended += x.to - x.from
-	}
-}

@@ -29,7 +29,7 @@ type File struct {
 	Size     int64  // allocated size in bytes; writing past it grows the file
 	Live     int64  // number of stored messages whose body is in this file
 	bytes    int64  // approximate total size of those bodies
-	extended int64  // bytes by which this process has lengthened the file on a full disk
+	extended int64  // bytes by which this process has lengthened the file to refill the reserve
 	noted    bool   // the groups' commit indexes were written to the journal after Live last dropped to 0
 	freed    uint64 // batch that must be durable before the file is removed; valid only if f.noted is set
 }

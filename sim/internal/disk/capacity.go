@@ -12,6 +12,9 @@ func (d *Disk) Used() (bytes int64) {
 // would exceed the limit fails with ErrNoSpace.
 func (d *Disk) SetCapacity(bytes int64) { d.capacity = bytes }
 
+// Free returns the bytes that are left of the capacity. The disk must have one.
+func (d *Disk) Free() int64 { return d.capacity - d.Used() }
+
 // IsLimited reports whether the disk has a capacity.
 func (d *Disk) IsLimited() bool { return d.capacity != 0 }
 

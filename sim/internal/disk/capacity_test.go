@@ -14,6 +14,9 @@ func TestCapacityLimitsTheSumOfAllFiles(t *testing.T) {
 	if _, err := d.Extend(first, 70); err != nil {
 		t.Fatal(err)
 	}
+	if d.Free() != 30 {
+		t.Errorf("%d bytes are free, want 30", d.Free())
+	}
 	if _, err := d.Extend(second, 31); !errors.Is(err, ErrNoSpace) {
 		t.Errorf("an extension beyond the capacity gives %v", err)
 	}
