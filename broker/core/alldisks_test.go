@@ -103,3 +103,28 @@ func TestFullFollowerForwardsToANewLeader(t *testing.T) {
 	c.ask(full, step.Request{Kind: step.ReqEmpty, Topic: "t", Channel: "ch"})
 	c.until("the follower has freed its disk", func() bool { return !c.nodes[full].core.IsDiskFull() })
 }
+
+// Every file of a follower repeats its uncommitted entries until a snapshot replaces them. A large message of that
+// snapshot must get a file that has room for both.
+func TestSnapshotMessageFitsBesideRepeatedEntries(t *testing.T) {
+	c := newCluster(t, 3, step.Config{FileSize: 16 << 10, LogBytes: 1 << 10})
+	c.publish(1, "OK", "first")
+	deposed := c.leader(1)
+	c.cut = func(from, to uint64) bool { return from == deposed || to == deposed }
+	c.nodes[deposed].dial().Publish("t", []byte(strings.Repeat("x", 12<<10)))
+	c.pass(100 * step.Millisecond)
+	c.kill(deposed)
+	c.cut = nil
+	c.pass(3 * second)
+	for range 20 {
+		c.publish(c.leader(1), "OK", strings.Repeat("y", 7900))
+	}
+	c.pass(2 * second)
+	r := c.start(deposed)
+	c.over = func() bool { return r.points[step.PointFileRotated] > 100 }
+	c.pass(5 * second)
+	if c.over() || r.points[step.PointSnapshotInstalled] == 0 {
+		t.Fatalf("the follower has begun %d files, and installed %d snapshots", r.points[step.PointFileRotated], r.points[step.PointSnapshotInstalled])
+	}
+	c.same()
+}

@@ -105,8 +105,6 @@ func (s *Replica) encodeRaft(dst []byte, m *pb.Message, ns int64) []byte {
 // A probe therefore goes without entries, and replaces the appends that still wait for the link. The entries
 // follow once the follower has accepted it. Only a follower with a full disk gets them with the probe. It may
 // decline them, and would otherwise be sent a whole window again and again.
-//
-// Queued rejections and acknowledgements in turn also make Raft start over for each of them.
 func (c *Consensus) withoutCopies(s *Replica, messages []*pb.Message) []*pb.Message {
 	if !slices.ContainsFunc(messages, func(m *pb.Message) bool { return len(m.GetEntries()) > 0 }) {
 		return messages
@@ -124,13 +122,24 @@ func (c *Consensus) withoutCopies(s *Replica, messages []*pb.Message) []*pb.Mess
 			}
 		}
 	}
-	entries := map[[3]uint64]int{}
-	return slices.DeleteFunc(messages, func(m *pb.Message) bool {
-		key, n := [3]uint64{m.GetTo(), m.GetTerm(), m.GetIndex()}, len(m.GetEntries())
-		if n > entries[key] {
-			entries[key] = n
-			return false
+	return withoutOverlaps(messages)
+}
+
+// withoutOverlaps drops the appends that reach into a later one for the same follower and term. Queued rejections
+// and acknowledgements in turn make Raft start over for each of them, at different indexes. It then counts
+// only on what it has sent last.
+func withoutOverlaps(messages []*pb.Message) []*pb.Message {
+	later := map[[2]uint64]uint64{} // The index after which the later appends begin, by follower and term.
+	for i, m := range slices.Backward(messages) {
+		if len(m.GetEntries()) == 0 {
+			continue
 		}
-		return n > 0
-	})
+		key := [2]uint64{m.GetTo(), m.GetTerm()}
+		if from, exists := later[key]; exists && m.GetIndex()+uint64(len(m.GetEntries())) > from {
+			messages[i] = nil
+			continue
+		}
+		later[key] = m.GetIndex()
+	}
+	return slices.DeleteFunc(messages, func(m *pb.Message) bool { return m == nil })
 }

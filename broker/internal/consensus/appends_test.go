@@ -1,7 +1,9 @@
 package consensus
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -65,5 +67,33 @@ func TestCutAppendsContinueEachOther(t *testing.T) {
 				t.Error("the parts do not hold the append's entries in order")
 			}
 		})
+	}
+}
+
+// An append is written as FOLLOWER:INDEX+ENTRIES.
+func TestOnlyTheLastOfOverlappingAppendsIsSent(t *testing.T) {
+	for given, want := range map[string]string{
+		"2:10+5 2:15+5":                      "2:10+5 2:15+5",
+		"2:10+5 3:10+5":                      "2:10+5 3:10+5",
+		"2:10+5 2:10+5":                      "2:10+5",
+		"2:10+5 2:10+0":                      "2:10+5 2:10+0",
+		"2:10+9 2:11+8 2:12+7 2:14+5":        "2:14+5",
+		"2:10+5 2:15+5 3:15+5 2:12+5 2:17+3": "3:15+5 2:12+5 2:17+3",
+	} {
+		var messages []*pb.Message
+		for text := range strings.FieldsSeq(given) {
+			var to, index, n uint64
+			if _, err := fmt.Sscanf(text, "%d:%d+%d", &to, &index, &n); err != nil {
+				t.Fatal(err)
+			}
+			messages = append(messages, &pb.Message{To: &to, Index: &index, Entries: make([]*pb.Entry, n)})
+		}
+		var got []string
+		for _, m := range withoutOverlaps(messages) {
+			got = append(got, fmt.Sprintf("%d:%d+%d", m.GetTo(), m.GetIndex(), len(m.GetEntries())))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("of %s, %s are sent; want %s", given, got, want)
+		}
 	}
 }

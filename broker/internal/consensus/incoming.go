@@ -350,7 +350,7 @@ func (c *Consensus) placePiece(s *Replica, fx *step.Effects) bool {
 		if s.standsIn() {
 			w.ExtendFor(size, fx)
 		}
-		w.WantsFile = true
+		c.awaitFileFor(x, fx)
 		return false
 	}
 	f := a.Fetched[x.partition]
@@ -361,7 +361,7 @@ func (c *Consensus) placePiece(s *Replica, fx *step.Effects) bool {
 	if x.payload != nil {
 		where, ok := w.Put(journal.Record{Group: s.ID, Kind: state.RecordMessages, Payload: x.payload})
 		if !ok {
-			w.WantsFile = true
+			c.awaitFileFor(x, fx)
 			return false
 		}
 		_, c.copies, _ = state.DecodeCopies(x.payload, where, c.copies) // The payload was validated on arrival.
@@ -383,6 +383,15 @@ func (c *Consensus) placePiece(s *Replica, fx *step.Effects) bool {
 	}
 	f.next, a.pieces = x.upTo, a.pieces[1:]
 	return true
+}
+
+// awaitFileFor ends the current journal file, and asks for a next one in which a chunk fits. A file of the usual
+// size may not do, because it repeats the entries that cannot be applied before the snapshot.
+func (c *Consensus) awaitFileFor(x piece, fx *step.Effects) {
+	c.writer.WantsFile = true
+	if c.writer.Why == "" {
+		c.writer.AwaitRoom(journal.RecordSize(len(x.payload))+c.carried(), fx)
+	}
 }
 
 // piecesDurable continues the snapshot transfers that waited for a sync.
