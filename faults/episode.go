@@ -36,10 +36,11 @@ const (
 	Answered  Evidence = "answered"   // the consumers have answered the messages that they held
 	Served    Evidence = "served"     // the brokers serve every client again
 	Elapsed   Evidence = "elapsed"    // the condition's whole time has passed
+	Idle      Evidence = "idle"       // the producers have sent nothing for the condition's whole time
 )
 
 func kindsOfEvidence() []Evidence {
-	return []Evidence{Empty, Publishing, Waiting, Held, Delayed, Large, Sends, Acks, Replaced, Struck, Healed, Restarted, Started, TakenOver, Long, Answered, Served, Elapsed}
+	return []Evidence{Empty, Publishing, Waiting, Held, Delayed, Large, Sends, Acks, Replaced, Struck, Healed, Restarted, Started, TakenOver, Long, Answered, Served, Elapsed, Idle}
 }
 
 // Condition is a wait for evidence.

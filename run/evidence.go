@@ -61,7 +61,7 @@ func (m *Machine) prepare(c faults.Condition) {
 	e, producers := &m.episodes.current, m.clients(faults.Producer)
 	rush := func(count int64) { m.tellForEpisode(producers, Effect{Kind: Rush, Count: int(count)}) }
 	switch c.For {
-	case faults.Empty:
+	case faults.Empty, faults.Idle:
 		m.tellForEpisode(producers, Effect{Kind: Hold})
 	case faults.Publishing:
 		rush(rushMessages)
@@ -147,7 +147,7 @@ func (m *Machine) holds(c faults.Condition, w *wait, ending *action) bool {
 		return m.messagesIn(faults.Held, m.now) == 0
 	case faults.Served:
 		return m.serves()
-	case faults.Elapsed:
+	case faults.Elapsed, faults.Idle:
 		return false
 	case faults.Sends:
 		if e.impairedAt == 0 {

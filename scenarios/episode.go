@@ -35,6 +35,7 @@ type EpisodeDetails struct {
 	Model    string `json:"model,omitempty"`     // The model of the first power loss.
 	Again    string `json:"again,omitempty"`     // When the second blow comes: when-ready, at-start, at-write, at-sync, at-read or reboot.
 	Messages int    `json:"messages,omitempty"`  // The size of a large backlog, if the brokers take that many in time.
+	Idle     bool   `json:"idle,omitempty"`      // Whether the producers rest for 4 s before the blow.
 	Chained  bool   `json:"chained,omitempty"`   // Whether the next episode begins before the messages are settled.
 }
 
@@ -172,6 +173,9 @@ func (e Episode) Describe() string {
 		phrase += " and a restart during " + impairment
 	case impairment != "":
 		phrase += " during " + impairment
+	}
+	if e.Details.Idle {
+		phrase += " after an idle time"
 	}
 	if e.Moment == inRecovery {
 		phrase += ", repeated during the recovery"

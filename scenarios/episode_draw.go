@@ -37,6 +37,7 @@ type recipe struct {
 	broker    int         // The number of the victim "one", or 0 for any.
 	failure   faults.Kind // The fault that fails writes.
 	someReads bool        // Only some reads fail, so that a recovery gets further.
+	idles     bool        // The producers rest before the blow.
 	once      bool        // Only one write fails.
 	model     string      // The model of a power loss.
 	reboots   bool        // The second blow is a power loss, as soon as the brokers are started.
@@ -125,8 +126,8 @@ func (x episodeSpace) alternatingNeeds(turn uint64) []need {
 	if !x.thorough || turn%2 == 1 {
 		return nil
 	}
-	empty, crash := []faults.Evidence{faults.Empty}, []faults.Kind{x.restart()}
-	return []need{{queues: empty, blows: crash, victims: []string{victimAll, ""}}}
+	waiting, crash := []faults.Evidence{faults.Waiting}, []faults.Kind{x.restart()}
+	return []need{{queues: waiting, blows: crash, victims: []string{victimAll, ""}, recipe: recipe{needed: true, idles: true}}}
 }
 
 // partitionNeeds lists the episodes that cut the leader off. A leader that has acknowledged messages alone

@@ -40,6 +40,7 @@ func listedEpisodeKeys() []form.Key {
 		choice("all_files", onOrOff, "Whether failing writes or syncs hit every file, and not only those that hold messages."),
 		choice("model", []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal}, "The model of the episode's power losses. By default they have none."),
 		choice("again", secondBlows(), "When the second blow of in-recovery comes: at a file operation on messages, just after the start, or once the victim is ready, which is the default. With reboot, it is a power loss at the start."),
+		choice("idle", onOrOff, "Whether the producers rest for 4 s before the blow, so that the last finishes must be durable. It needs the queue empty or waiting, and no impairment."),
 		choice("chained", onOrOff, "Whether the next episode begins before this one's messages are settled."),
 	}
 }
@@ -68,7 +69,7 @@ func (s Scenario) listedEpisode(i int, load Workload) Episode {
 	e := Episode{
 		Queue: faults.Evidence(text("queue")), Impairment: text("impairment"), Blow: faults.Kind(text("blow")),
 		Moment: text("moment"), Victim: text("victim"), Channel: text("channel"),
-		Details: EpisodeDetails{Long: text("long") == "on", Error: text("error"), AllFiles: text("all_files") == "on", Model: text("model"), Again: text("again"), Chained: text("chained") == "on"},
+		Details: EpisodeDetails{Long: text("long") == "on", Error: text("error"), AllFiles: text("all_files") == "on", Model: text("model"), Again: text("again"), Idle: text("idle") == "on", Chained: text("chained") == "on"},
 	}
 	if s.hasKey(at + "broker") {
 		e.Details.Broker = int(s.file.Number(at + "broker"))
@@ -212,6 +213,8 @@ func (e Episode) misplacedDetail(brokers int) (key, why string) {
 		return "error", "applies only to impairment: " + failingReads
 	case d.Messages != 0 && e.Queue != faults.Large:
 		return "messages", "applies only to queue: " + string(faults.Large)
+	case d.Idle && (e.Impairment != "" || e.Queue != faults.Empty && e.Queue != faults.Waiting):
+		return "idle", "applies only to the queue empty or waiting, without an impairment"
 	case d.AllFiles && !e.hasDiskErrors():
 		return "all_files", "applies only to " + failingWrites + " and " + failingSyncs
 	case d.Model != "" && !cutsPower:

@@ -26,8 +26,8 @@ const (
 	// heldToAnswer is the number of held messages of which some are nearly always requeued. It also uses up
 	// the credit of the usual consumers, whose connections are then idle.
 	heldToAnswer = 60
-	// idleFor is the time for which an empty queue stays idle. The last finishes must then be durable.
-	idleFor = finding.SettleTime + 500*millisecond
+	// idleFor is the time for which idle brokers get no publish. The last finishes must then be durable.
+	idleFor = finding.SettleTime + second
 	// floodWithin bounds the time for a large backlog, once it is large enough to count.
 	floodWithin = 10 * second
 	// stepWithin bounds a wait for Pestle's own steps, which are slow only on a busy machine.
@@ -81,6 +81,7 @@ func (w *stepWriter) add(f faults.Fault, targets ...string) {
 func (w *stepWriter) begin(e drawnEpisode, r *random.Stream) {
 	w.drawnEpisode, w.random = e, r
 	w.Details.Long = w.Details.Long || e.outlasts
+	w.Details.Idle = w.Details.Idle || e.idles
 	w.plan.Episodes = append(w.plan.Episodes, e.Episode)
 }
 
@@ -89,6 +90,9 @@ func (w *stepWriter) write(e drawnEpisode, r *random.Stream) {
 	w.begin(e, r)
 	victims := w.drawVictims()
 	w.prepareQueue()
+	if w.Details.Idle {
+		w.await(when(faults.Idle, 0, idleFor))
+	}
 	switch {
 	case w.breaksConnections():
 		w.breakConnections()
@@ -180,9 +184,6 @@ func (w *stepWriter) prepareQueue() {
 	switch w.Queue {
 	case faults.Empty:
 		w.await(when(faults.Empty, 0, min(load.maxMessageDelay()+briefWithin, longestIsolation)))
-		if w.space.thorough && w.Impairment == "" {
-			w.await(when(faults.Elapsed, 0, idleFor))
-		}
 	case faults.Waiting:
 		w.await(when(faults.Waiting, enoughMessages, w.stateWithin()))
 	case faults.Held:

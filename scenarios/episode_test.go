@@ -332,7 +332,7 @@ func TestAnExistingClusterGetsALargeBacklogOnlyFromAListedEpisode(t *testing.T) 
 }
 
 func TestSeedsAlternateBetweenAnIdleBrokerAndAFrozenConsumer(t *testing.T) {
-	isIdle := func(c faults.Condition) bool { return c.For == faults.Elapsed && c.Within == idleFor }
+	isIdle := func(c faults.Condition) bool { return c.For == faults.Idle }
 	killsIdleBroker := func(f faults.Fault) bool { return f.Kind == faults.Kill && slices.ContainsFunc(f.Await, isIdle) }
 	for _, p := range plansOf(t, "hazards", WorldSim, 11, 4) {
 		isEven := p.Seed%2 == 0

@@ -17,9 +17,19 @@ type episodeTable struct {
 	Scenario     string
 	Times        int64
 	Combinations int
-	Blows        []faults.Kind
-	Queues       []faults.Evidence
+	Blows        []blowColumns
 	Rows         []episodeRow
+}
+
+// blowColumns is a blow with the states that it has met.
+type blowColumns struct {
+	Blow   faults.Kind
+	Queues []faults.Evidence
+}
+
+type episodeColumn struct {
+	blow  faults.Kind
+	queue faults.Evidence
 }
 
 type episodeRow struct {
@@ -43,26 +53,39 @@ func episodeTables(c result.Campaign) (tables []episodeTable) {
 }
 
 func newEpisodeTable(scenario string, counts []result.EpisodeCount) episodeTable {
-	t := episodeTable{
-		Scenario: scenario, Combinations: len(counts),
-		Blows:  []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss, faults.Pause, scenarios.NoBlow},
-		Queues: []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed, faults.Large},
-	}
+	t := episodeTable{Scenario: scenario, Combinations: len(counts)}
+	columns := t.addColumns(counts)
 	slices.SortFunc(counts, func(a, b result.EpisodeCount) int {
 		return cmp.Or(cmp.Compare(a.Impairment, b.Impairment), cmp.Compare(a.Moment, b.Moment), cmp.Compare(a.Victim, b.Victim))
 	})
 	for i, e := range counts {
 		t.Times += e.Times
 		if i == 0 || e.Impairment != counts[i-1].Impairment || e.Moment != counts[i-1].Moment {
-			row := episodeRow{Impairment: cmp.Or(e.Impairment, "none"), Moment: e.Moment, Cells: make([]episodeCell, len(t.Blows)*len(t.Queues))}
+			row := episodeRow{Impairment: cmp.Or(e.Impairment, "none"), Moment: e.Moment, Cells: make([]episodeCell, len(columns))}
 			t.Rows = append(t.Rows, row)
 		}
-		blow, queue := slices.Index(t.Blows, e.Blow), slices.Index(t.Queues, e.Queue)
-		if blow >= 0 && queue >= 0 { // a later release may have other parts
-			t.Rows[len(t.Rows)-1].Cells[blow*len(t.Queues)+queue].add(e)
+		if column := slices.Index(columns, episodeColumn{e.Blow, e.Queue}); column >= 0 { // a later release may have other parts
+			t.Rows[len(t.Rows)-1].Cells[column].add(e)
 		}
 	}
 	return t
+}
+
+// addColumns gives the table the columns that have an episode, and returns them in order. All would not fit on a page.
+func (t *episodeTable) addColumns(counts []result.EpisodeCount) (columns []episodeColumn) {
+	for _, blow := range []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss, faults.Pause, scenarios.NoBlow} {
+		var met []faults.Evidence
+		for _, queue := range []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed, faults.Large} {
+			if slices.ContainsFunc(counts, func(e result.EpisodeCount) bool { return e.Blow == blow && e.Queue == queue }) {
+				met = append(met, queue)
+				columns = append(columns, episodeColumn{blow, queue})
+			}
+		}
+		if len(met) > 0 {
+			t.Blows = append(t.Blows, blowColumns{blow, met})
+		}
+	}
+	return columns
 }
 
 func (c *episodeCell) add(e result.EpisodeCount) {

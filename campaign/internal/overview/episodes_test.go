@@ -21,7 +21,7 @@ func TestTheTableOfEpisodesHasOnlyWhatConclusiveRunsTested(t *testing.T) {
 		record(1, reports.Passed, "leader", 1), record(2, reports.Passed, "all", 1),
 		record(3, reports.Passed, "follower", 0), record(4, reports.Inconclusive, "majority", 1),
 	})
-	if got := episodeTables(c)[0].Rows[0].Cells[1].Victims; got != "AL" {
+	if got := episodeTables(c)[0].Rows[0].Cells[0].Victims; got != "AL" {
 		t.Errorf("the cell has %q, want AL", got)
 	}
 }

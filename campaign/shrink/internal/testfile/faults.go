@@ -28,7 +28,7 @@ func episodesOf(p scenarios.Plan) *node {
 		items = append(items, mapping("",
 			text("queue", string(e.Queue)).always(), messages, text("impairment", e.Impairment), text("error", d.Error), on("all_files", d.AllFiles),
 			text("blow", string(e.Blow)), text("model", d.Model), text("moment", e.Moment).always(), text("again", d.Again),
-			text("victim", e.Victim).always(), broker, on("long", d.Long), text("channel", e.Channel), on("chained", d.Chained),
+			text("victim", e.Victim).always(), broker, on("long", d.Long), on("idle", d.Idle), text("channel", e.Channel), on("chained", d.Chained),
 		))
 	}
 	return list("episodes", items...).onLines()

@@ -83,7 +83,7 @@ func (l *Ledger) Observe(e *history.Event) {
 
 func (l *Ledger) sent(e *history.Event) {
 	m := l.message(e.ID)
-	if m.firstSentAt == 0 {
+	if m.firstSentAt == 0 && e.Try <= 1 { // a retry may cross the ack of a message that is done
 		m.producer, m.firstSentAt = e.Src, e.T
 	}
 	m.lastSentAt = e.T
@@ -97,7 +97,7 @@ func (l *Ledger) acked(e *history.Event) {
 	l.sends++
 	l.acks++
 	m := l.byID[e.ID]
-	if m == nil || m.ackedAt != 0 {
+	if m == nil || m.ackedAt != 0 || m.firstSentAt == 0 { // without a send, it is a copy of a message that is done
 		return
 	}
 	l.endPublish(m, e.T)

@@ -101,3 +101,14 @@ func TestMissingMessages(t *testing.T) {
 		t.Errorf("%d are missing within their lease", got)
 	}
 }
+
+// A retry stores a second copy, which some channels finish before the first copy is done, and some after.
+func TestALateAckDoesNotReviveAFinishedMessage(t *testing.T) {
+	retry := history.Event{Ev: history.Attempt, Src: "producer-1", Try: 2}
+	done := []history.Event{sent, acked, on("a", history.Consume), on("a", history.Finish), on("b", history.Consume), on("b", history.Finish)}
+	for _, late := range [][]history.Event{{on("a", history.Consume), acked}, {retry, acked}} {
+		if n := ledgerOf(append(done[:6:6], late...)...).Unfinished(); n != 0 {
+			t.Errorf("after a late %s, %d messages are unfinished", late[0].Ev, n)
+		}
+	}
+}
