@@ -37,6 +37,7 @@ func (c above) Replaced(s *consensus.Replica, fx *step.Effects) {
 	if s.ID == 0 {
 		c.clients.WorkAnew(c.Now, fx)
 		c.clients.CopySettings(step.AllGroups)
+		c.delivery.MetadataReplaced()
 		return
 	}
 	c.delivery.Replaced(s.ID, fx)

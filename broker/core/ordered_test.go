@@ -201,3 +201,30 @@ func TestOnlyExtendedConsumersSeeKeysAndHeaders(t *testing.T) {
 		t.Errorf("the extended consumer receives %q, want %q", got, want)
 	}
 }
+
+// A partition's leader that learns of a new assignment from a snapshot of the metadata follows it at once.
+func TestSnapshotOfTheMetadataChangesTheOwner(t *testing.T) {
+	c := newCluster(t, 3, step.Config{DataGroups: 2, LogBytes: 1 << 10})
+	c.must(1, step.Request{Kind: step.ReqCreateTopic, Topic: "t", Partitions: 2})
+	c.must(1, step.Request{Kind: step.ReqCreateChannel, Topic: "t", Channel: "ch"})
+	c.must(1, setPolicy("t", "ch", `{"ordered": true}`))
+	c.pass(second)
+	topic := c.nodes[1].core.Meta.ByName["t"]
+	metaLead, assigner, lagging := c.leader(0), c.leader(topic.At(0).Group), c.leader(topic.At(1).Group)
+	c.cut = func(from, to uint64) bool { return from != assigner && to != assigner }
+	c.join(assigner, 1)
+	assigned := c.join(assigner, 1)
+	c.pass(second)
+	for i := range 60 {
+		c.nodes[metaLead].request(step.Request{Kind: step.ReqCreateTopic, Topic: fmt.Sprint("filler-", i)})
+		c.pass(step.Millisecond)
+	}
+	if c.owners()[1] == assigned.asOwner() {
+		t.Fatal("the leader knows the assignment already: nothing was tested")
+	}
+	c.cut = nil
+	c.until("the leader has a snapshot", func() bool { return c.nodes[lagging].points[step.PointSnapshotInstalled] > 0 })
+	if got := c.owners()[1]; got != assigned.asOwner() {
+		t.Errorf("the owner is %+v, want %+v", got, assigned.asOwner())
+	}
+}

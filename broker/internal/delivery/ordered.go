@@ -125,6 +125,15 @@ func (c *Delivery) OwnersChanged(t *state.Topic, channel uint32) {
 	}
 }
 
+// MetadataReplaced handles a snapshot of the metadata, which may hold new assignments for any channel.
+func (c *Delivery) MetadataReplaced() {
+	for _, t := range c.Meta.Topics {
+		for _, ch := range t.Channels {
+			c.OwnersChanged(t, ch.ID)
+		}
+	}
+}
+
 // settleOwner runs before a channel delivers. It updates the partition's owner, and puts it
 // into the round-robin queue if it may receive a message.
 func (c *Delivery) settleOwner(ch *Channel) {
