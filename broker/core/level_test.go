@@ -349,3 +349,30 @@ func TestUpgradeJustAfterANodeStoppedChangesNothing(t *testing.T) {
 	c.restartAs(1, 1)
 	c.restartAs(2, 1)
 }
+
+// A node that prepares for level 3 begins to check its metadata before it routes a key. A publish that already waits
+// for its partition does so when that partition opens, and has missed no wake-up until then.
+func TestPreparingForALevelNeedsNoWakeUp(t *testing.T) {
+	c := newCluster(t, 3, step.Config{InitialLevel: 2})
+	metaLead, dataLead := c.leader(0), c.leader(1)
+	node := c.other(metaLead, dataLead)
+	c.kill(node)
+	r := c.start(node)
+	c.pass(second)
+	c.cut = func(from, to uint64) bool { return from != metaLead && to != metaLead }
+	r.request(step.Request{Kind: step.ReqPublish, Topic: "t", Bodies: [][]byte{[]byte("a")}, Extension: keyed("k")})
+	c.pass(100 * step.Millisecond)
+	upgrade(c.nodes[metaLead])
+	c.until("the node has prepared", func() bool { return r.core.peers.Identity.Level > 2 })
+	if len(r.core.clients.Works) != 1 {
+		t.Fatal("the publish does not wait: nothing was tested")
+	}
+	if changed := r.core.WakeNeedlessly(&step.Effects{}); changed != "" {
+		t.Errorf("waking the publish has %s", changed)
+	}
+	c.cut = nil
+	c.pass(second)
+	if reply := r.replies[r.lastReq]; reply == nil || reply.Code != "" {
+		t.Errorf("the publish gets %+v", reply)
+	}
+}

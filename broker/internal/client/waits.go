@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pestle/broker/internal/waits"
+	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -30,9 +31,25 @@ func (c *Clients) WakeAll(now step.Time, fx *step.Effects) {
 
 // mayGainFromRetry reports whether a topic's operations may act sooner if they are retried, although
 // their next entry retries them anyway. They may notice a partition that the topic has gained. If they wait for
-// current metadata, they may notice that the node has lost its quorum.
+// current metadata, they may notice that the node has lost its quorum. A publish may begin to wait for
+// that metadata, because the node has since been absent or has prepared for a higher feature level.
 func (c *Clients) mayGainFromRetry(topic string) bool {
 	t := c.Meta.ByName[topic]
 	hasGrown := t != nil && len(t.EarlierWidths)+t.Added > 0
-	return hasGrown || c.catchUp.topics[topic]
+	return hasGrown || c.catchUp.topics[topic] || t != nil && c.anyMayMisroute(t)
+}
+
+// anyMayMisroute reports whether a publish that waits for a topic would now wait for current metadata.
+func (c *Clients) anyMayMisroute(t *state.Topic) bool {
+	w := c.Works[t.Name]
+	if w == nil {
+		return false
+	}
+	//det:orderfree any match gives the same result
+	for _, list := range w.waiting {
+		if slices.ContainsFunc(list, func(op *operation) bool { return op.kind == opPublish && c.mayMisroute(op, t) }) {
+			return true
+		}
+	}
+	return false
 }
