@@ -92,7 +92,8 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		Unpromised:  map[string]string{},
 		Hazards:     plan.HazardScope(world),
 	}
-	onBrokers := slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool { return !f.OnBroker() })
+	meetsNoBacklog := func(f faults.Fault) bool { return f.Episode > 0 && plan.Episodes[f.Episode-1].Queue == faults.Empty }
+	onBrokers := slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool { return !f.OnBroker() || meetsNoBacklog(f) })
 	c.BrokerFaultKinds = faultKinds(onBrokers)
 	c.PlansCrash = slices.ContainsFunc(onBrokers, func(f faults.Fault) bool { return checker.IsCrash(string(f.Kind)) })
 	c.ProvePromises = demands.ChoosesFaults

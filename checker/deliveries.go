@@ -156,7 +156,8 @@ func (c *Checker) recordDelivery(m *message, d *delivery, by *consumer, broker i
 	// That happens if the message timed out before the REQ, or if the client sent the REQ
 	// before it had read all deliveries.
 	d.requeuedLate = d.staleRequeueBy == by || d.requeuedAt > 0 && (c.run.leaseOver(d.leased, d.requeuedAt) || int32(e.Attempts) < d.attempts)
-	d.late = broker != d.broker || int32(e.Attempts) < d.attempts
+	catchesUp := d.late && d.by == by && e.T < d.deliveredAt+noticeLag // It reads several old deliveries in a row.
+	d.late = broker != d.broker || int32(e.Attempts) < d.attempts || catchesUp
 	earlierDue := cmp.Or(d.due, c.run.leaseEnd(d.leased))
 	d.leased, d.rivalDue = came, 0
 	if sinceAsked := runnote.SinceAsked(e); sinceAsked > 0 && !c.cfg.Exact { // The message timeout may have started as soon as the consumer asked for the message.

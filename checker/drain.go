@@ -27,7 +27,7 @@ func declareDrain() declaration {
 			{Drain, causeBacklogNotDrained, "1840f358", nil, "backlog not empty at the end of the drain phase"},
 			{Drain, causeFinishedMessageKept, "5b0a626f", nil, "a work queue still stores a message that every channel finished"},
 			{Drain, causeMessageStuck, "94e7cd4a", nil, "a work queue stores a message that it does not deliver"},
-			{Drain, CauseMessageStranded, "782e8502", nil, "acked message not delivered after an episode, although no fault was active"},
+			{Drain, CauseMessageStranded, "782e8502", nil, "acked message not delivered in time after an episode"},
 		},
 		counters: []Counter{
 			{Drain, "channels-drained", "channels drained", "channel drained"},

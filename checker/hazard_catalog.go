@@ -106,7 +106,7 @@ func Hazards() []HazardEntry {
 		Name: HazardLargeBacklog, Means: "a broker restarts over at least 1,000 waiting messages, and was offered one of at least 256 KiB", Finds: "a limit that drops messages in silence",
 		Example: "episodes: [{queue: large, blow: kill}]",
 	}, {
-		Name: HazardReadError, Means: "reads fail while a broker restarts over a backlog", Finds: "a read error that is taken for the end of the data",
+		Name: HazardReadError, Means: "reads of a file with messages fail while a broker restarts over a backlog", Finds: "a read error that is taken for the end of the data",
 		Example: "episodes: [{impairment: failing-reads, blow: kill}]",
 	}}
 }

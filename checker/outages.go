@@ -44,8 +44,8 @@ type brokerLife struct {
 
 	failedWrite failedCall // The first since it last exited or crashed.
 	failedSync  failedCall // The first since it last lost power.
-	failsReads  *fault     // The active fault that has failed a read; nil if there is none.
-	isStarting  bool       // It has been restarted, and is not ready yet.
+	failsReads  *fault     // The active fault that has failed a read of messages; nil if there is none.
+	loadsUntil  int64      // Until when a read belongs to its restart. A broker may read its messages only once it is ready.
 }
 
 // failedCall is a failed call on a file that holds messages.
@@ -103,9 +103,6 @@ func (o *outages) faultBegan(f *fault, variant string) {
 		o.add(o.outageOfOne(HazardLargeBacklog, f, broker))
 	}
 	switch {
-	case faults.Kind(f.kind) == faults.DiskReadError:
-		life.failsReads = f
-		o.followReadError(broker)
 	case f.cause == killed:
 		life.crash = f
 		life.undoesDirectories = variant == history.UndoesDirectories
@@ -114,6 +111,7 @@ func (o *outages) faultBegan(f *fault, variant string) {
 		o.add(o.outageOfOne(HazardGracefulStop, f, broker))
 	case variant != history.KeepsData && variant != history.OnOtherFiles:
 		life.recordError(f, f.began)
+		o.followReadError(broker)
 	}
 }
 
@@ -131,13 +129,18 @@ func (o *outages) hasLargeBacklog() bool {
 
 // starting records whether a broker is between its restart and its readiness.
 func (o *outages) starting(broker int, isStarting bool) {
-	o.life(broker).isStarting = isStarting
+	life := o.life(broker)
+	if isStarting {
+		life.loadsUntil = never
+	} else if life.loadsUntil == never {
+		life.loadsUntil = o.run.now + settleTime
+	}
 	o.followReadError(broker)
 }
 
 // followReadError adds an outage if a broker's reads fail during its start.
 func (o *outages) followReadError(broker int) {
-	if life := o.life(broker); life.isStarting && life.failsReads != nil {
+	if life := o.life(broker); o.run.now < life.loadsUntil && life.failsReads != nil {
 		o.add(outage{hazard: HazardReadError, broker: broker, causes: []*fault{life.failsReads}, began: o.run.now, resumed: o.run.now})
 		life.failsReads = nil
 	}
@@ -146,17 +149,21 @@ func (o *outages) followReadError(broker int) {
 // metMessages handles a NoteMetMessages.
 func (o *outages) metMessages(e *history.Event) {
 	for _, f := range o.run.faults.byRef[e.Ref] {
-		o.life(o.run.brokers.of(f.target)).recordError(f, e.T)
+		broker := o.run.brokers.of(f.target)
+		o.life(broker).recordError(f, e.T)
+		o.followReadError(broker)
 	}
 }
 
-// recordError handles a fault that has met a file with messages, if it fails writes or syncs.
+// recordError handles a fault that has met a file with messages, if it fails reads, writes or syncs.
 func (life *brokerLife) recordError(f *fault, at int64) {
 	switch kind := faults.Kind(f.kind); {
 	case life.failedWrite.cause == nil && (kind == faults.DiskFull || kind == faults.DiskWriteShort):
 		life.failedWrite = failedCall{f, at}
 	case life.failedSync.cause == nil && kind == faults.FsyncError:
 		life.failedSync = failedCall{f, at}
+	case kind == faults.DiskReadError:
+		life.failsReads = f
 	}
 }
 

@@ -70,8 +70,9 @@ func TestTheHazardsOfConnectionsVolumeAndReads(t *testing.T) {
 		restart       = "3000 h restarted broker-1; 3200 h ready broker-1;"
 	)
 	readsFail := func(from string) string {
-		return from + " h fault disk-read-error broker-1 effective 9; 3500 h fault disk-read-error broker-1 ended 9;"
+		return from + " h fault disk-read-error broker-1 effective 9; 7000 h fault disk-read-error broker-1 ended 9;"
 	}
+	otherReadsFail := strings.Replace(readsFail("3100"), "effective 9", "effective 9 text=elsewhere", 1)
 	backlog := func(count int, size string) (lines string) {
 		for i := 100; i < 100+count; i++ {
 			n := strconv.Itoa(i)
@@ -85,7 +86,9 @@ func TestTheHazardsOfConnectionsVolumeAndReads(t *testing.T) {
 		{"a reset of the producer alone", deliveredAtOnce + resetProducer, ""},
 		{"resets of idle connections", deliveredAtOnce + strings.ReplaceAll(resetProducer+resetConsumer, "15", "915"), ""},
 		{"failing reads in a start", killOne + restart + readsFail("3100") + backlogDelivered, "node-crash read-error"},
-		{"failing reads after the start", killOne + restart + readsFail("3300") + backlogDelivered, "node-crash"},
+		{"failing reads of other files", killOne + restart + otherReadsFail + backlogDelivered, "node-crash"},
+		{"and then of messages", killOne + restart + otherReadsFail + "3300 h met-messages target=broker-1;" + backlogDelivered, "node-crash read-error"},
+		{"failing reads long after the start", killOne + restart + readsFail("6500") + backlogDelivered, "node-crash"},
 		{"a large backlog", killOne + backlog(LargeBacklog, "300000") + backlogDelivered, "node-crash large-backlog"},
 		{"many small messages", killOne + backlog(LargeBacklog, "10") + backlogDelivered, "node-crash"},
 		{"few messages", killOne + backlog(20, "300000") + backlogDelivered, "node-crash"},

@@ -16,6 +16,7 @@ func diskReadError() Spec {
 		MaxFor:   10 * minute,
 		Params: []Param{
 			{Name: "rate", Unit: InPermille, Is: "the share of reads that fail", Min: 1, Max: 1000},
+			aimedFiles(),
 		},
 		Worlds: worlds.Names(),
 		Roles:  brokersOnly(),

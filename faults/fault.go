@@ -155,7 +155,7 @@ type Fault struct {
 	Names    string `json:"names,omitempty"`  // for Topics: NamesReused, NamesColliding or ""
 	Topic    string `json:"topic,omitempty"`  // for Reassign: TopicWorkload, TopicInternal or ""
 
-	Files string `json:"files,omitempty"` // for FileDamage: patterns, separated by |, for the end of a path; "" means every file; for a failed write or sync, {messages} means only the files that hold messages
+	Files string `json:"files,omitempty"` // for FileDamage: patterns, separated by |, for the end of a path; "" means every file; for a failed read, write or sync, {messages} means only the files that hold messages
 	Model string `json:"model,omitempty"` // for PowerLoss: ModelPOSIX, ModelUntorn, ModelTotal or ""
 
 	Run     []string `json:"run,omitempty"`     // program and arguments of a Command

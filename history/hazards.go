@@ -5,7 +5,7 @@ package history
 const (
 	UndoesDirectories = "can undo unsynced changes of directories" // for a power loss
 	KeepsData         = "a later sync can save the data"           // for a failed sync
-	OnOtherFiles      = "has met no file that holds messages"      // for a failed write or sync; see NoteMetMessages
+	OnOtherFiles      = "has met no file that holds messages"      // for a failed read, write or sync; see NoteMetMessages
 )
 
 // Values of Event.What in the notes that only provide evidence of hazards. They excuse nothing.

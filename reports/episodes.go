@@ -148,6 +148,11 @@ func (s *summary) episodes() string {
 	if slowest > 0 {
 		text += "; the slowest recovery took " + format.Span(slowest)
 	}
+	for _, e := range s.run.Episodes {
+		if isShort := 10*e.Messages < 9*e.Details.Messages; isShort && e.Tested() {
+			text += fmt.Sprintf("; the backlog of episode %d reached %s of %s messages", e.Number, format.Number(int64(e.Messages)), format.Number(int64(e.Details.Messages)))
+		}
+	}
 	for _, miss := range describeMisses(s.run.Episodes) {
 		text += "; " + miss
 	}

@@ -26,7 +26,7 @@ type action struct {
 	repeats  int    // number of times that a blow was injected again, because its target had exited by itself
 	until    wait   // progress through Fault.Until
 
-	metMessages bool // it has failed a write or sync of a file that holds messages
+	metMessages bool // it has failed a call on a file that holds messages
 }
 
 // link identifies a pair of processes, or a single process if peer is "".
@@ -371,7 +371,7 @@ func (m *Machine) variantOf(a *action, edge string) string {
 		return history.UndoesDirectories
 	case f.Kind == faults.FsyncError && f.FailsCall():
 		return history.KeepsData
-	case !a.metMessages && (f.Kind == faults.DiskFull || f.Kind == faults.DiskWriteShort || f.Kind == faults.FsyncError):
+	case !a.metMessages && slices.Contains([]faults.Kind{faults.DiskFull, faults.DiskWriteShort, faults.DiskReadError, faults.FsyncError}, f.Kind):
 		return history.OnOtherFiles
 	}
 	return ""

@@ -129,7 +129,7 @@ type Event struct {
 	Survey  history.Survey
 	Slow    bool // the status poll timed out or took long, so Survey may be incomplete or out of date
 
-	MetMessages bool // with Touched: the fault has failed a write or sync of a file that holds messages
+	MetMessages bool // with Touched: the fault has failed a call on a file that holds messages
 
 	Replicas []Replica
 }

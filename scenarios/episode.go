@@ -31,7 +31,7 @@ type EpisodeDetails struct {
 	Broker   int    `json:"broker,omitempty"`    // The number of the victim "one".
 	Long     bool   `json:"long,omitempty"`      // Whether the partition, or else the outage, lasts beyond the recovery bound; for a stall or a single broker, beyond the lease.
 	Error    string `json:"error,omitempty"`     // How writes or reads fail: short-writes, one-short-write, full-disk, all-reads or some-reads.
-	AllFiles bool   `json:"all_files,omitempty"` // Whether writes or syncs fail in every file, and not only in those that hold messages.
+	AllFiles bool   `json:"all_files,omitempty"` // Whether reads, writes or syncs fail in every file, and not only in those that hold messages.
 	Model    string `json:"model,omitempty"`     // The model of the first power loss.
 	Again    string `json:"again,omitempty"`     // When the second blow comes: when-ready, at-start, at-write, at-sync, at-read or reboot.
 	Messages int    `json:"messages,omitempty"`  // The size of a large backlog, if the brokers take that many in time.

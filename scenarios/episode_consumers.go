@@ -9,6 +9,9 @@ import (
 
 // This file writes the episodes that strike a consumer.
 
+// fallsSilentWithin is the time in which a consumer that holds its messages completes its earlier answers.
+const fallsSilentWithin = 300 * millisecond
+
 // writeHandover adds the episode in which a consumer dies while it holds messages. If another consumer of its
 // channel must take over, it never returns.
 func (w *stepWriter) writeHandover(channel string, required bool) {
@@ -46,6 +49,6 @@ func (w *stepWriter) writeFreeze(channel string) {
 	w.begin(drawnEpisode{e, recipe{}}, nil)
 	within := w.plan.ReturnWithin(e) + 2*w.plan.Phases.Recovery + stepWithin/2 // a busy machine extends the deadline
 	until := []faults.Condition{when(faults.TakenOver, 0, within)}
-	w.await(when(faults.Held, w.mostHeld(), w.stateWithin()))
+	w.await(when(faults.Held, w.mostHeld(), w.stateWithin()), when(faults.Elapsed, 0, fallsSilentWithin))
 	w.add(faults.Fault{Kind: faults.Pause, For: within, Until: until}, w.plan.Workload.consumersOf(channel)[0])
 }

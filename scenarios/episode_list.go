@@ -37,7 +37,7 @@ func listedEpisodeKeys() []form.Key {
 		{Path: episodesKey + "[].broker", Shape: form.Number, Lo: 1, Hi: maxListedBroker, About: "The number of the victim one. By default the seed draws it."},
 		choice("long", onOrOff, "Whether the partition, or else the outage, lasts beyond phases.recovery. A stall of the connections, or the outage of a single broker, lasts beyond the lease."),
 		choice("error", append(writeErrors(), readErrors()...), "How failing-writes or failing-reads fail. The defaults are short-writes and all-reads."),
-		choice("all_files", onOrOff, "Whether failing writes or syncs hit every file, and not only those that hold messages."),
+		choice("all_files", onOrOff, "Whether failing reads, writes or syncs hit every file, and not only those that hold messages."),
 		choice("model", []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal}, "The model of the episode's power losses. By default they have none."),
 		choice("again", secondBlows(), "When the second blow of in-recovery comes: at a file operation on messages, just after the start, or once the victim is ready, which is the default. With reboot, it is a power loss at the start."),
 		choice("idle", onOrOff, "Whether the producers rest for 4 s before the blow, so that the last finishes must be durable. It needs the queue empty or waiting, and no impairment."),
@@ -109,6 +109,7 @@ func (s Scenario) writeListedEpisodes(seed uint64, w *stepWriter) {
 			continue
 		}
 		switch {
+		case e.FreezesConsumer() && len(w.plan.Workload.consumersOf(e.Channel)) < 2: // the seed's features have taken the others
 		case e.FreezesConsumer():
 			w.writeFreeze(e.Channel)
 		case e.Victim == VictimConsumer:
@@ -215,8 +216,8 @@ func (e Episode) misplacedDetail(brokers int) (key, why string) {
 		return "messages", "applies only to queue: " + string(faults.Large)
 	case d.Idle && (e.Impairment != "" || e.Queue != faults.Empty && e.Queue != faults.Waiting):
 		return "idle", "applies only to the queue empty or waiting, without an impairment"
-	case d.AllFiles && !e.hasDiskErrors():
-		return "all_files", "applies only to " + failingWrites + " and " + failingSyncs
+	case d.AllFiles && !e.hasDiskErrors() && e.Impairment != failingReads:
+		return "all_files", "applies only to " + failingReads + ", " + failingWrites + " and " + failingSyncs
 	case d.Model != "" && !cutsPower:
 		return "model", "applies only to a power loss"
 	case d.Again != "" && e.Moment != inRecovery:

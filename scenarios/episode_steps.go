@@ -28,7 +28,7 @@ const (
 	heldToAnswer = 60
 	// idleFor is the time for which idle brokers get no publish. The last finishes must then be durable.
 	idleFor = finding.SettleTime + second
-	// floodWithin bounds the time for a large backlog, once it is large enough to count.
+	// floodWithin is the least time for a large backlog, once it is large enough to count.
 	floodWithin = 10 * second
 	// stepWithin bounds a wait for Pestle's own steps, which are slow only on a busy machine.
 	stepWithin = 2 * 60 * second
@@ -193,8 +193,16 @@ func (w *stepWriter) prepareQueue() {
 	case faults.Large:
 		w.Details.Messages = cmp.Or(w.Details.Messages, backlogOf(w.plan.Seed))
 		wanted := int64(w.Details.Messages)
-		w.await(when(faults.Large, min(wanted, checker.LargeBacklog*11/10), stepWithin/2), when(faults.Large, wanted, floodWithin))
+		w.await(when(faults.Large, min(wanted, checker.LargeBacklog*11/10), stepWithin/2), when(faults.Large, wanted, w.floodTime(wanted)))
 	}
+}
+
+// floodTime bounds the time for a large backlog. A listed one may take longer, because its size is its purpose.
+func (w *stepWriter) floodTime(messages int64) int64 {
+	if w.listed {
+		return max(floodWithin, messages*15*millisecond)
+	}
+	return max(floodWithin, messages*3*millisecond)
 }
 
 // backlogOf returns the size of a seed's large backlog. Any four seeds in a row pass the round numbers
@@ -277,7 +285,8 @@ func (w *stepWriter) impairment(victims []string) (f faults.Fault, targets []str
 	case failingSyncs:
 		f.Kind, f.Count, f.Files = faults.FsyncError, always, faults.MessageFiles
 	case failingReads:
-		f.Kind, f.Rate, met = faults.DiskReadError, w.drawReadErrors(), nil
+		f.Kind, f.Rate, f.Files, met = faults.DiskReadError, w.drawReadErrors(), faults.MessageFiles, nil
+		w.Details.AllFiles = w.Details.AllFiles || !w.listed && w.Details.Error == someReads
 	case slowDisk:
 		f.Kind, f.Factor = faults.DiskSlow, w.random.Between(10, 50)
 	default:

@@ -144,6 +144,9 @@ func (b *broker) recountOutput(now int64) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(b.conns)) {
 		l := b.conns[id]
+		if b.net.IsGone(id, network.Dialer) { // the network has discarded what it had not accepted
+			continue
+		}
 		if n := b.core.UnsentBytes(step.ConnID(id)); n != 0 && len(l.out) == 0 && !l.closing && b.net.Pending(id, network.Acceptor) == 0 {
 			b.reportViolation(now, &invariant.Breach{Name: invariant.NoLeaks, Detail: fmt.Sprintf(
 				"%s counts %d bytes of unsent output for %s, but the network has accepted all of it", b.name, n, l.remote)})

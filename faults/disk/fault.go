@@ -25,7 +25,7 @@ type Imposed struct {
 	Kind  faults.Kind `json:"kind"`
 	Bites int64       `json:"bites"`
 
-	MetMessages bool `json:"met_messages,omitempty"` // it has failed a write or sync of a file that holds messages
+	MetMessages bool `json:"met_messages,omitempty"` // it has failed a call on a file that holds messages
 }
 
 // Does reports whether Impose can inject faults of kind k. A power loss is injected with

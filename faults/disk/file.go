@@ -47,7 +47,7 @@ func (f *File) pathError(op string, err syscall.Errno) error {
 func (f *File) ReadAt(p []byte, off int64) (int, error) {
 	began := f.disk.begin()
 	defer f.disk.end(began, readTime)
-	if f.disk.shouldInject(faults.DiskReadError) {
+	if f.disk.shouldFail(faults.DiskReadError, f.disk.existingFile(f.id, nil)) {
 		return 0, f.pathError("read", syscall.EIO)
 	}
 	return f.file.ReadAt(p, off)

@@ -31,7 +31,7 @@ func (d *Disk) follow(file uint64, name string) {
 	}
 }
 
-// existingFile is the subject of a write or a sync. data is what the call writes, or nil.
+// existingFile is the subject of a read, a write or a sync. data is what the call writes, or nil.
 func (d *Disk) existingFile(file uint64, data []byte) subject {
 	return func() bool { return d.contentOf(file) == ondisk.Messages || marks.In(data) }
 }

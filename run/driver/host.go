@@ -131,7 +131,7 @@ type Actuation struct {
 	Evidence string // one human-readable line, such as a counter or an exit code
 	Err      error  // names the fault and why injecting or healing it failed; ends the run
 
-	MetMessages bool // with On: the fault has failed a write or sync of a file that holds messages
+	MetMessages bool // with On: the fault has failed a call on a file that holds messages
 }
 
 // ErrNoEffect is the Err of an Actuation if the host did not inject a fault because it

@@ -43,7 +43,7 @@ type Effect struct {
 	On       []driver.Link // processes and links on which the fault took effect
 	Evidence string        // one line for the fault log, such as a packet count
 
-	MetMessages bool // the fault has failed a write or sync of a file that holds messages
+	MetMessages bool // the fault has failed a call on a file that holds messages
 }
 
 // OnTarget returns f's target process as a value for Effect.On, or nil if tookEffect is false.

@@ -328,7 +328,7 @@ func (d *Disk) Read(name uint64, off, n int64) Outcome {
 		why = "file does not exist"
 	case off < 0 || n < 0 || n > f.size-off:
 		why = fmt.Sprintf("the file has only %d bytes", f.size)
-	case d.faultHits(ReadError):
+	case d.callFails(ReadError, f, nil):
 		why = "input/output error"
 	default:
 		return Outcome{Latency: took, Data: d.view(f, off, n)}

@@ -169,16 +169,16 @@ func (d *Disk) EndSync(s Flush) error {
 }
 
 // BeginRead returns the latency of a read in ns, and ErrIO if the read fails.
-func (d *Disk) BeginRead() (latency int64, err error) {
+func (d *Disk) BeginRead(n Inode) (latency int64, err error) {
 	latency = d.draw(d.options.Read)
-	if d.FailsRead() {
+	if d.FailsRead(n) {
 		err = ErrIO
 	}
 	return latency, err
 }
 
-// FailsRead reports whether a fault fails the next read.
-func (d *Disk) FailsRead() bool { return d.faultHits(ReadError) }
+// FailsRead reports whether a fault fails the next read of a file.
+func (d *Disk) FailsRead(n Inode) bool { return d.callFails(ReadError, n.f, nil) }
 
 // ReadAt fills p from an offset of a file, including any damage from faults. It returns
 // the number of bytes read, which is less than len(p) at the end of the file.

@@ -296,6 +296,12 @@ func (n *Network) Pending(id ConnID, e End) int {
 	return 0
 }
 
+// IsGone reports whether end e has been reset or has finished closing, although its peer may not know.
+func (n *Network) IsGone(id ConnID, e End) bool {
+	c := n.conn(id)
+	return c != nil && c.ends[e] == gone
+}
+
 // Close closes one end gracefully: the peer receives all data sent so far and then EOF. The
 // closed end gets no further notices.
 func (n *Network) Close(now int64, id ConnID, e End) {

@@ -215,7 +215,7 @@ func (h *handle) ReadAt(p []byte, at int64) (int, error) {
 	if d.running != nil {
 		// The other workers run first, so they can close the descriptor or reuse the file
 		// under a reader that does not guard against that.
-		latency, err := d.Disk.BeginRead()
+		latency, err := d.Disk.BeginRead(h.inode)
 		switch {
 		case !d.wait(latency):
 			return 0, errExited
@@ -225,7 +225,7 @@ func (h *handle) ReadAt(p []byte, at int64) (int, error) {
 			return 0, d.injected(err)
 		}
 	}
-	if d.loading && d.Disk.FailsRead() {
+	if d.loading && d.Disk.FailsRead(h.inode) {
 		return 0, disk.ErrIO
 	}
 	n := d.Disk.ReadAt(h.inode, at, p)
