@@ -229,6 +229,10 @@ func (c *Checker) beginFault(f *fault) {
 	if by := c.run.consumerByName[f.target]; by != nil && faults.Kind(f.kind) == faults.PowerLoss {
 		by.grant(networkDown, c.run.now, c.run.now) // After a power loss, the broker sees no connection close.
 	}
+	abandonsConnections := faults.Kind(f.kind) == faults.HalfOpen || faults.Kind(f.kind) == faults.CutConnection
+	if by := c.run.consumerByName[f.target]; by != nil && abandonsConnections {
+		by.abandonment = f
+	}
 	if onClient {
 		l.onClients++
 		if f.mayDisturbBrokers() {

@@ -51,7 +51,7 @@ func declareMessageOrdering() declaration {
 //     for CPU since it was sent. The consumer may have given up the request that the first delivery answered.
 //   - With Config.RevivesConsumers, a message that first arrives with attempts > 1 while a broker
 //     rejoins to which a consumer of the channel had been connected.
-//   - A message whose consumer had a network fault, if a broker has gone down or been replaced since the send.
+//   - A message that waited while its consumer had a half-open or cut connection beside a new one.
 //   - An event recovered from a killed client's state file, which lacks the attempts field.
 //   - A requeued message, because it was consumed before.
 //   - A message that was reopened after compaction, because too little is known about it.
@@ -129,7 +129,7 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, by *consumer, conn
 			return
 		}
 	}
-	if overtaken && p.excuse(p.forgottenDelivery(sent, by)) {
+	if overtaken && p.excuse(by.competedWithItself(sent)) {
 		p.excusable++
 		return
 	}
@@ -161,11 +161,11 @@ func (p *messageOrdering) mayHaveMoved(sent int64, s *stream, conn *connection, 
 	return p.run.onStream(s, conn, disruptedFrom, anyDisruption) | messageTimeout.when(p.run.leaseOver(leasedFrom, e.T))
 }
 
-// forgottenDelivery returns the network fault that may have swallowed an earlier delivery, if a broker has
-// since gone down or been replaced. The count of attempts then starts anew, and does not show that delivery.
-func (p *messageOrdering) forgottenDelivery(sent int64, by *consumer) excuseCause {
-	forgot := p.run.onBrokers.since(anyBroker, sent, gone) != 0 || p.run.electedSince(sent)
-	return by.onLink(anyBroker, sent-noticeLag, networkFault).when(forgot)
+// competedWithItself returns networkDown if the broker may have served a dead connection of the consumer beside
+// its new one since a send. The attempts need not show that: a crash resets them, and a relay may return a message.
+func (by *consumer) competedWithItself(sent int64) excuseCause {
+	f := by.abandonment
+	return networkDown.when(f != nil && (f.ended == 0 || sent < f.ended+failoverLag))
 }
 
 // revivedSince returns rejoining if a broker that had served a consumer of s was rejoining its

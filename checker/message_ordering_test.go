@@ -108,17 +108,22 @@ func TestAMessageThatIsDeliveredBeforeItsAckCountsForOrder(t *testing.T) {
 	}
 }
 
-// A broker may deliver to a consumer's dead connection and to its new one in turn. Its crash resets the attempts.
-func TestOnlyACrashAndANetworkFaultTogetherExcuseAnUnmarkedRedelivery(t *testing.T) {
+// A broker may deliver to a consumer's dead connection and to its new one in turn.
+func TestAHalfOpenConnectionExcusesOnlyTheMessagesOfItsTime(t *testing.T) {
 	const (
 		halfOpen  = "1500 h fault half-open consumer-ordered-1 effective 5 peer=broker-1; 1900 h fault half-open consumer-ordered-1 ended 5;"
 		reset     = "1500 h fault reset consumer-ordered-1 effective 5 peer=broker-1; 1501 h fault reset consumer-ordered-1 ended 5;"
 		overtaken = deliveredAtOnce + `1600 p1 attempt 2; 1601 p1 ack 2; 1700 p1 attempt 3; 1701 p1 ack 3;
 			1702 o1 consume p1-3 @3 target=broker-1; 3500 o1 consume p1-2 @2 target=broker-1;`
 	)
-	for faults, want := range map[string]int64{halfOpen + killOne: 0, halfOpen: 1, killOne: 1, reset + killOne: 1} {
+	for faults, want := range map[string]int64{halfOpen + killOne: 0, halfOpen: 0, killOne: 1, reset + killOne: 1} {
 		if got := hazardVerdict(t, hazardConfig(1), overtaken+faults).property(t, MessageOrdering).Total; got != want {
 			t.Errorf("%s: %d violations, want %d", faults, got, want)
 		}
+	}
+	const later = deliveredAtOnce + `9000 p1 attempt 2; 9001 p1 ack 2; 9100 p1 attempt 3; 9101 p1 ack 3;
+		9102 o1 consume p1-3 @3 target=broker-1; 9200 o1 consume p1-2 @2 target=broker-1;`
+	if got := hazardVerdict(t, hazardConfig(1), later+halfOpen).property(t, MessageOrdering).Total; got != 1 {
+		t.Errorf("long after the fault: %d violations, want 1", got)
 	}
 }
