@@ -153,3 +153,14 @@ func TestAFrozenConsumerGoesOnOnceAnotherHasItsMessages(t *testing.T) {
 		{9000, "delivered m1 consumer-a-1", ""}, {9100, "delivered m2 consumer-a-1", "lift pause"},
 	})
 }
+
+func TestAFloodStopsOnlyAfterItsLastCondition(t *testing.T) {
+	large := func(count int64) faults.Condition {
+		return faults.Condition{For: faults.Large, Count: count, Within: minute}
+	}
+	play(t, bootedWith(t, Config{Plan: episodePlan(stepOf(1, 1000, faults.Kill, "broker-1", large(1), large(2)))}), []script{
+		{1000, "-", "episode-began, flood, flood producer-1"},
+		{1100, "published m1", "flood producer-1"},
+		{1200, "published m2", "flood producer-1, impose kill"},
+	})
+}

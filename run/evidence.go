@@ -42,7 +42,7 @@ func (m *Machine) meetsAll(conditions []faults.Condition, w *wait, ending *actio
 		if !m.holds(c, w, ending) && !m.timedOut(w.since, c.Within) {
 			return false
 		}
-		if c.For == faults.Large {
+		if isLast := w.done+1 == len(conditions); c.For == faults.Large && isLast { // a stop could overtake the next flood
 			m.tellForEpisode(m.clients(faults.Producer), Effect{Kind: Flood})
 		}
 		*w = wait{done: w.done + 1}

@@ -17,6 +17,10 @@ const (
 	minCall = 2 * microsecond
 	maxCall = 20 * microsecond
 
+	// mostLarge is the number of large messages in a producer's floods: one of each size. The simulated
+	// disks, networks and brokers hold many copies of each in memory.
+	mostLarge = 8
+
 	// adminGracePeriod is how long after an admin operation the simulator skips its check
 	// that acknowledged messages are stored. An operation such as emptying a topic may
 	// discard a message as soon as it is stored.
@@ -131,7 +135,7 @@ func (c *client) handle(now int64, in *input) {
 	case evRushLong:
 		c.report(now, workload.Event{Kind: workload.EvRushLong, Count: int(in.event.A)})
 	case evFlood:
-		c.report(now, workload.Event{Kind: workload.EvFlood, Count: int(in.event.A)})
+		c.report(now, workload.Event{Kind: workload.EvFlood, Count: int(in.event.A), MostLarge: mostLarge})
 	case evDrain:
 		c.report(now, workload.Event{Kind: workload.EvDrain})
 	}

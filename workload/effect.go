@@ -62,6 +62,9 @@ type Event struct {
 	Count    int
 	At       int64 // when an EvTransactionRead or EvCommitting happened, on the history's clock
 
+	// MostLarge bounds the number of large messages in a producer's floods, with EvFlood. 0 means no bound.
+	MostLarge int
+
 	// Answerable is set on a disconnect event if the consumer should still finish or
 	// requeue the deliveries from the lost connection.
 	Answerable bool

@@ -27,8 +27,9 @@ type extra struct {
 	kind EventKind // EvRush, EvRushLong or EvFlood
 	left int       // number of messages that may still start
 
-	flooded int // number of messages that floods have started
-	refused int // the smallest large size that the target did not acknowledge, or 0
+	mostLarge int // see Event.MostLarge
+	flooded   int // number of messages that floods have started
+	refused   int // the smallest large size that the target did not acknowledge, or 0
 }
 
 // startExtra starts the extra messages that are due. A flood uses all the producer's pending publishes.
@@ -68,7 +69,8 @@ func (p *Producer) nextExtraSize() int {
 	}
 	number := p.extra.flooded
 	p.extra.flooded++
-	if number%largeEvery != 0 {
+	hasEnough := p.extra.mostLarge > 0 && number/largeEvery >= p.extra.mostLarge
+	if number%largeEvery != 0 || hasEnough {
 		return 0
 	}
 	step := number / largeEvery % largeSteps

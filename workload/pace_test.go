@@ -41,7 +41,7 @@ func TestAProducerChangesItsPaceOnRequest(t *testing.T) {
 }
 
 // floodSizes returns the body sizes of a flood, if the target refuses those above a limit.
-func floodSizes(t *testing.T, count, limit int) (acked, refused []int) {
+func floodSizes(t *testing.T, flood Event, limit int) (acked, refused []int) {
 	t.Helper()
 	cfg := producerConfig()
 	cfg.Interval, cfg.Timeout, cfg.Pending = 10_000*ms, 10_000*ms, 4
@@ -49,7 +49,7 @@ func floodSizes(t *testing.T, count, limit int) (acked, refused []int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	events := []Event{{Kind: EvStart}, {Kind: EvFlood, Count: count}}
+	events := []Event{{Kind: EvStart}, flood}
 	for ; len(events) > 0; events = events[1:] {
 		var fx Effects
 		p.Step(ms, events[0], &fx)
@@ -70,13 +70,20 @@ func floodSizes(t *testing.T, count, limit int) (acked, refused []int) {
 }
 
 func TestAFloodHasMessagesAsLargeAsTheTargetAccepts(t *testing.T) {
-	acked, _ := floodSizes(t, 700, 1<<20)
+	acked, _ := floodSizes(t, Event{Kind: EvFlood, Count: 700}, 1<<20)
 	if len(acked) != 701 || slices.Max(acked) != mostFloodBytes {
 		t.Errorf("%d messages, of which the largest has %d bytes", len(acked), slices.Max(acked))
 	}
 	const limit = 65_535
-	acked, refused := floodSizes(t, 2100, limit)
+	acked, refused := floodSizes(t, Event{Kind: EvFlood, Count: 2100}, limit)
 	if largest := slices.Max(acked); largest < limit*3/4 || len(refused) > 10 {
 		t.Errorf("the largest message has %d bytes, after %d refusals", largest, len(refused))
+	}
+}
+
+func TestAFloodMayHaveFewLargeMessages(t *testing.T) {
+	acked, _ := floodSizes(t, Event{Kind: EvFlood, Count: 700, MostLarge: 3}, 1<<20)
+	if large := slices.DeleteFunc(acked, func(size int) bool { return size < 7000 }); len(large) != 3 {
+		t.Errorf("the large messages have %v bytes", large)
 	}
 }

@@ -186,7 +186,7 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 	case EvRelease:
 		p.holding, p.extra.left = false, 0
 	case EvRush, EvRushLong, EvFlood:
-		p.extra.kind, p.extra.left = e.Kind, e.Count
+		p.extra.kind, p.extra.left, p.extra.mostLarge = e.Kind, e.Count, e.MostLarge
 	case EvCredit:
 		p.credit = e.Count
 	case EvMalformed:
