@@ -38,6 +38,22 @@ func TestAFollowerIsNotOutrunByItsOwnPublishes(t *testing.T) {
 	c.same()
 }
 
+// A burst is far larger than the room for followers that lag. Only a follower that stays behind needs a snapshot.
+func TestALeaderKeepsABurstOnlyWhileItIsInTransit(t *testing.T) {
+	for delay, needsSnapshot := range map[int64]bool{50 * step.Millisecond: false, 300 * step.Millisecond: true} {
+		c, lead := newStreamingCluster(t, step.Config{FileSize: 4 << 20, LogBytes: 1, Thresholds: step.Thresholds{CatchUpBytes: 1, MaxGathered: streamedSize}})
+		follower := c.other(lead)
+		c.cut = func(from, to uint64) bool { return from == lead && to == follower }
+		wantConfirmed(t, c.stream(lead, streamed(60)), 60)
+		c.pass(delay)
+		c.cut = nil
+		c.pass(2 * second)
+		if got := c.nodes[follower].points[step.PointSnapshotInstalled] > 0; got != needsSnapshot {
+			t.Errorf("a follower that is %d ms behind needs a snapshot: %t", delay/step.Millisecond, got)
+		}
+	}
+}
+
 func TestEachNodeHasOneWindowOfUncommittedPublishes(t *testing.T) {
 	c, lead, follower := newForwardingCluster(t)
 	group := c.nodes[lead].core.consensus.Replica(1).Group

@@ -9,9 +9,8 @@ import "slices"
 // commitSamples follows the commit index in the appends that a follower receives. Unlike a heartbeat, an
 // append carries the leader's own commit index.
 type commitSamples struct {
-	latest uint64
-	recent uint64 // The value of latest at the last multiple of lagTicks.
-	past   uint64 // Its value lagTicks before that.
+	latest  uint64
+	samples // Of latest, every lagTicks.
 }
 
 // IsBehind reports whether this node copies a snapshot of the group, lacks the entries that were applied
@@ -24,8 +23,7 @@ func (s *Replica) IsBehind() bool {
 func (c *Consensus) watchOwnLag() {
 	if c.Ticks%lagTicks == 0 {
 		for _, s := range c.Replicas {
-			s.commits.past = s.commits.recent
-			s.commits.recent = s.commits.latest
+			s.commits.take(s.commits.latest)
 		}
 	}
 	lags := c.lags()

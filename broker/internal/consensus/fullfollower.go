@@ -79,7 +79,7 @@ func (c *Consensus) relieveFullFollowers(s *Replica, peers []replica.Peer, fx *s
 		case !c.peers.Active(p.Node):
 		case !c.peers.IsFull(p.Node):
 			upTo = min(upTo, p.Match)
-		case !p.Behind && p.Match < s.past:
+		case !p.Behind && p.Match < s.lag.past:
 			stuck = stuck || s.mayFreeAfter(p.Match)
 		}
 	}

@@ -53,7 +53,7 @@ func (c *Consensus) updateLeader(now step.Time, s *Replica, fx *step.Effects) {
 		s.Leads = true
 		fx.Point(step.PointLeadGained)
 		fx.LogLead(s.ID, open)
-		s.settled, s.outpaced, s.past, s.recent, s.offeredTo = 0, 0, 0, 0, 0
+		s.settled, s.outpaced, s.lag, s.offeredTo = 0, 0, samples{}, 0
 		if s.ID != 0 {
 			s.Clock.Lead(now, c.Group(s.ID).LogTime, open)
 		}
@@ -200,7 +200,7 @@ func (s *Replica) mayPromote(p replica.Peer) bool {
 	if p.Behind || p.Match == 0 {
 		return false
 	}
-	reachedSample := s.recent != 0 && p.Match >= s.recent
+	reachedSample := s.lag.recent != 0 && p.Match >= s.lag.recent
 	return reachedSample || p.Match+maxPromotionLag >= s.Applied
 }
 
@@ -243,7 +243,7 @@ func (c *Consensus) handOver(s *Replica, peers []replica.Peer, fx *step.Effects)
 // lagTicks ago. The number of missing entries would be a poor measure: under load, hundreds
 // are applied while they are in transit to the follower.
 func (c *Consensus) keepsUp(s *Replica, p replica.Peer) bool {
-	return c.peers.Active(p.Node) && !p.Behind && p.Match >= s.past
+	return c.peers.Active(p.Node) && !p.Behind && p.Match >= s.lag.past
 }
 
 // preferred returns the voter that should lead a group so that leadership is spread over

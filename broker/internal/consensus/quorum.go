@@ -19,7 +19,10 @@ type quorumStatus struct {
 // updateQuorum updates a group's quorum state and logs any change. It runs on every tick.
 func (c *Consensus) updateQuorum(_ step.Time, s *Replica, fx *step.Effects) {
 	if c.Ticks%lagTicks == 0 {
-		s.past, s.recent = s.recent, s.Applied
+		s.lag.take(s.Applied)
+	}
+	if c.Ticks%transitTicks == 0 {
+		s.transit.take(s.Applied)
 	}
 	before := s.Quorum.State
 	for _, sign := range c.quorumSigns(s) {

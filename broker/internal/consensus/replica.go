@@ -59,14 +59,14 @@ type Replica struct {
 	declinedSince  uint64 // Tick at which declinedCommit last changed.
 	neededFor      int    // Consecutive ticks for which this node has been full, and needed in place of an absent voter.
 
-	placed         uint64 // Journal batch that holds this group's last record.
-	recordedCommit uint64 // Commit index last recorded in the journal.
-	appliedNow     int    // Entries applied in the current step.
-	offeredTo      uint64 // The node to which this leader last tried to transfer its leadership in order to leave; 0 if none.
-	settled        int    // Consecutive ticks for which the preferred leader has been ready to take over.
-	outpaced       int    // Consecutive ticks for which this leader has lagged behind a majority.
-	past           uint64 // The applied index as sampled one to two seconds ago. A follower below it is lagging.
-	recent         uint64 // The latest sample of the applied index, taken every lagTicks.
+	placed         uint64  // Journal batch that holds this group's last record.
+	recordedCommit uint64  // Commit index last recorded in the journal.
+	appliedNow     int     // Entries applied in the current step.
+	offeredTo      uint64  // The node to which this leader last tried to transfer its leadership in order to leave; 0 if none.
+	settled        int     // Consecutive ticks for which the preferred leader has been ready to take over.
+	outpaced       int     // Consecutive ticks for which this leader has lagged behind a majority.
+	lag            samples // Of the applied index, every lagTicks. A follower below the earlier one is lagging.
+	transit        samples // Of the applied index, every transitTicks.
 
 	confBatch      uint64 // Journal batch that records the last membership change as committed.
 	confUnrecorded bool   // The last membership change is not recorded as committed yet, because the journal file was full.
@@ -172,6 +172,15 @@ func (c *Consensus) Run(now step.Time, fx *step.Effects) (moved bool) {
 // up. It allows for entries that are in transit or not yet durable on the follower.
 const closeBehind = 16
 
+// transitTicks is the least time for which an applied entry may still be in transit to a follower. A
+// majority can commit a burst of many entries while a healthy follower is still receiving it.
+const transitTicks = 4
+
+// samples holds the last two samples of a log index.
+type samples struct{ past, recent uint64 }
+
+func (s *samples) take(index uint64) { s.past, s.recent = s.recent, index }
+
 // trimLimit returns the index up to which entries may be dropped from memory. Entries in
 // transit to a follower are kept regardless of their size. Otherwise the follower would
 // need a snapshot and could not learn the outcome of its forwarded proposals. For followers
@@ -190,7 +199,8 @@ func (c *Consensus) trimLimit(s *Replica) uint64 {
 		if u := s.laggards[p.Node]; u != nil {
 			has, usesLog = max(has, u.index), true
 		}
-		if c.peers.Active(p.Node) && (has+closeBehind >= s.Applied || usesLog && hasRoom) {
+		lacksOnlyRecent := has+closeBehind >= s.Applied || usesLog && has >= s.transit.past
+		if c.peers.Active(p.Node) && (lacksOnlyRecent || usesLog && hasRoom) {
 			upTo = min(upTo, has)
 		}
 	}
