@@ -84,6 +84,9 @@ func (w *world) startTask(now int64, e adminTask) {
 // pollTask checks the progress of an admin task and, if needed, sends its next request to
 // the next broker.
 func (w *world) pollTask(now int64, number uint64) {
+	if w.watch.teardown.deadline != 0 { // the brokers are to have no clients
+		return
+	}
 	e := &w.adminTasks[number]
 	if e.requestID >= 0 {
 		switch reply := w.requests[e.requestID].reply; {

@@ -1,6 +1,9 @@
 package sim
 
 import (
+	"maps"
+	"slices"
+	"strings"
 	"testing"
 
 	"pestle/broker/step"
@@ -12,6 +15,19 @@ func TestDriftingTotalIsReported(t *testing.T) {
 	w.brokers[0].core.Meta.ByName["forgotten"] = nil
 	w.run(w.now()+statisticsEvery, func() bool { return false })
 	if v := w.watch.violation; v == nil || v.Name != invariant.NoLeaks {
+		t.Errorf("violation: %+v", v)
+	}
+}
+
+func TestDriftingOutputOfALiveConnectionIsReported(t *testing.T) {
+	w := booted(t, small(t))
+	b := w.brokers[0]
+	w.run(w.now()+second, func() bool { return w.record.acks > 5 })
+	for _, id := range slices.Sorted(maps.Keys(b.conns)) {
+		b.step(w.now(), step.Event{Kind: step.EvSent, Conn: step.ConnID(id), N: -5})
+	}
+	w.run(w.now()+2*statisticsEvery, func() bool { return false })
+	if v := w.watch.violation; v == nil || !strings.Contains(v.Detail, "5 bytes of unsent output") {
 		t.Errorf("violation: %+v", v)
 	}
 }
