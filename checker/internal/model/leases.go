@@ -176,5 +176,7 @@ func (l *lease) follows(o *lease) bool {
 	if l.conn == o.conn {
 		return l.index > o.index
 	}
-	return l.sent > o.at || l.track == o.track && l.at > o.at && o.answer != nil && o.answer.from <= l.at && l.at-l.sent <= l.conn.channel.transit && o.sent < l.at
+	readAtOnce := l.at-l.sent <= l.conn.channel.transit && !l.conn.deaf.touches(l.sent, l.at)
+	readAfterAnswer := l.track == o.track && l.at > o.at && o.answer != nil && o.answer.from <= l.at && o.sent < l.at
+	return l.sent > o.at || readAtOnce && readAfterAnswer
 }

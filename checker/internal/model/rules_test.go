@@ -127,6 +127,8 @@ var cases = []struct {
 	{OverLimit, "RDY", "100 ready 1 count=1; 1000 pub 1; 1010 get 1 1; ?1020 FIN 1 1; 1100 pub 2; 1110 get 1 2"},
 	{OverLimit, "max_retrying", "!" + policy + "backoff=4s max_retrying=1; ?" + policy + "backoff=4s max_retrying=2;" + fails + "3000 pub 2; 3010 done 1 2; 5100 done 1 1"},
 	{WrongAttempts, "max_reported_attempts", "?" + policy + "max_reported_attempts=1;" + fails + "1600 done 1 1 attempts=1"},
+	{WrongAttempts, "a closed connection is read after the redelivery", "100 sub 2 t/c; ?500 reading 1 stopped=1; 1000 pub 1;" +
+		"?1020 get 2 1 attempts=2; !1020 get 2 1 attempts=1; 1025 REQ 2 1; ?1040 reading 1; 1040 get 1 1 attempts=1; 1040 closed 1 by_broker=1; ?1050 done 2 1 attempts=3"},
 	{WrongAttempts, "a seek that keeps a replayed message adds at most one", retained + "1000 pub 1; 1010 done 1 1; 1100 pub 2; 1110 done 1 2; 3000 seek t/c to=earliest;" +
 		"3200 seek t/c to=message value=@2; !3210 done 1 1 attempts=3; ?3210 done 1 1 attempts=2; 3220 done 1 2 attempts=1" + end},
 	{Stalled, "an early expiry", "!" + limits + "ttl=5s; ?" + limits + "ttl=5ms; 1000 pub 1" + end},
