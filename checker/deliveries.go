@@ -214,8 +214,10 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	case e.Ev == history.Requeue && (d.by != by || d.requeuedAt > 0): // The requeue is for an earlier delivery.
 		d.staleRequeueBy = by
 	case d.by == by && d.requeuedAt > 0: // This consumer already requeued its latest delivery, so the response is for an older one.
-		if e.Ev == history.Finish && c.run.brokers.of(e.Target) != d.broker {
-			c.markFinished(m, &m.arrivals[s.slot]) // The FIN may be for a delivery from a newer leader, which the client read before the old leader's.
+		// The FIN may be for a delivery from a newer leader, which the client read before the old leader's.
+		toAnotherBroker := c.run.brokers.of(e.Target) != d.broker
+		if e.Ev == history.Finish && (toAnotherBroker || c.requeueMayFail(d)) {
+			c.markFinished(m, &m.arrivals[s.slot])
 		} else if e.Ev == history.Finish {
 			d.staleFinishBy = by
 		}
@@ -236,6 +238,12 @@ func (c *Checker) recordResponse(e *history.Event) error {
 		d.requeuedAt, d.due = e.T, e.T+e.Defer
 	}
 	return nil
+}
+
+// requeueMayFail reports whether the requeue of d may reach the broker after the lease has ended. A broker may
+// then accept a late FIN from the same consumer.
+func (c *Checker) requeueMayFail(d *delivery) bool {
+	return c.run.leaseOver(d.leased, d.requeuedAt) || c.run.onPath(causesRedelivery, deliveryPath{d.by, d.broker, d.deliveredAt}) != 0
 }
 
 func (c *Checker) finish(m *message, d *delivery, s *stream, by *consumer, e *history.Event) {

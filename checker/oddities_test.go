@@ -343,6 +343,22 @@ func TestLateFinishAppliesToAnUnreadRedelivery(t *testing.T) {
 	}
 }
 
+// The consumer s2 reads two delayed deliveries in a row, while s1 holds the latest. The finish of s1 counts.
+// If s2 reads the second one much later, it is a new delivery, which a finish of s1 does not answer.
+func TestAFinishAfterSeveralOldDeliveries(t *testing.T) {
+	for readAt, want := range map[string]int64{"4001": 0, "5800": 1} {
+		cfg := testConfig()
+		cfg.Exact = true
+		v := verdictOf(t, cfg, clean.edit(t, "+ 100 p1 attempt 70", "+ 101 p1 ack 70", "+ 102 o1 consume p1-70 @50", "+ 102 o1 finish p1-70 @50",
+			"+ 3000 h fault latency broker-1 effective 90", "+ 3990 h fault latency broker-1 ended 90",
+			"+ 3900 s1 consume p1-70 @50 attempts=3", "+ 3900 s1 lost p1-70 @50", "+ 4000 s2 consume p1-70 @50", "+ 4000 s2 lost p1-70 @50", "+ "+readAt+" s2 consume p1-70 @50 attempts=2",
+			"+ 5801 s1 finish p1-70 @50", "+ 5802 s2 requeue p1-70 @50").events(t))
+		if p := v.property(t, NoDataLoss); p.Total != want {
+			t.Errorf("read at %s: %s", readAt, explain(v))
+		}
+	}
+}
+
 // A consumer reads the new leader's delivery before the old leader's, requeues the old one
 // and finishes the new one (found by seed 26100387 of scenario "everything").
 func TestAFinishAtAnotherBrokerThanTheRequeue(t *testing.T) {
@@ -370,6 +386,22 @@ func TestLateFinishAppliesAfterARequeue(t *testing.T) {
 			"+ 5106 s1 finish p1-70 @50", "+ 5107 "+next+" consume p1-70 @50 attempts=3", "+ 5107 "+next+" lost p1-70 @50").events(t))
 		if p := v.property(t, NoDataLoss); p.Total != want {
 			t.Errorf("it comes to %s next: %s", next, explain(v))
+		}
+	}
+}
+
+// A consumer holds two deliveries of a message. It requeues one and finishes the other, and the message
+// never returns. That is right only if the requeue came too late (found by seed 26 of scenario "hazards").
+func TestAFinishAfterARequeueThatCameTooLate(t *testing.T) {
+	paused := []string{"+ 5200 h fault pause broker-1 effective 90", "+ 5900 h fault pause broker-1 ended 90"}
+	for want, edits := range [][]string{paused, nil} {
+		cfg := testConfig()
+		cfg.Exact = true
+		v := verdictOf(t, cfg, clean.edit(t, append(edits, "+ 100 p1 attempt 70", "+ 101 p1 ack 70", "+ 102 o1 consume p1-70 @50", "+ 102 o1 finish p1-70 @50",
+			"+ 103 s1 consume p1-70 @50", "+ 103 s1 lost p1-70 @50", "+ 5104 s1 consume p1-70 @50 attempts=2", "+ 5205 s1 requeue p1-70 @50",
+			"+ 5206 s1 finish p1-70 @50")...).events(t))
+		if p := v.property(t, NoDataLoss); p.Total != int64(want) {
+			t.Errorf("%d faults: %s", len(edits)/2, explain(v))
 		}
 	}
 }
