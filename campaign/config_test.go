@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/faults"
 	"pestle/history"
 	"pestle/scenarios"
 )
@@ -37,5 +38,17 @@ func TestInvariantViolationFailsTheRunInEveryWorld(t *testing.T) {
 	}
 	if v := check.Verdict(); v.Status != checker.Fail {
 		t.Errorf("the verdict is %s, want fail", v.Status)
+	}
+}
+
+// Only an episode that asks for an empty queue frees its crash from the need to meet a backlog.
+func TestACrashOverAnEmptyQueueNeedsNoBacklog(t *testing.T) {
+	episodes := []scenarios.Episode{{Queue: faults.Empty}, {Queue: faults.Waiting}}
+	for episode, want := range map[int]bool{0: true, 1: false, 2: true} {
+		kill := faults.Fault{Kind: faults.Kill, Target: "broker-1", Episode: episode}
+		plan := scenarios.Plan{Target: scenarios.Target{Kind: "pestle"}, Faults: []faults.Fault{kill}, Episodes: episodes}
+		if got := Config(plan, WorldDocker).PlansCrash; got != want {
+			t.Errorf("a kill in episode %d needs a backlog: %t, want %t", episode, got, want)
+		}
 	}
 }
