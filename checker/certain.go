@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"pestle/history"
-	"pestle/internal/finding"
 )
 
 // This file answers what a harness asks while its run is in progress: which violations are certain,
@@ -86,7 +85,7 @@ func (c *Checker) Down() bool {
 	if !c.chaos || c.cfg.Recovery == 0 {
 		return false
 	}
-	d := deadline{from: c.owedSince, allowed: c.cfg.Recovery, slack: finding.RestartAllowance(c.run.boot), on: &c.run.onBrokers.any, ignores: slowStart}
+	d := deadline{from: c.owedSince, allowed: c.cfg.Recovery, slack: c.recoveries.allowance(), on: &c.run.onBrokers.any, ignores: slowStart}
 	isNeeded := c.recoveries.halfDown() || c.producing.sendsAfter(d.plain())
 	return isNeeded && c.run.passed(d, c.run.now-starvationLag) && c.hasMissedRecovery()
 }

@@ -103,6 +103,7 @@ func New(cfg Config) *Checker {
 	c.startService()
 	c.topics.calls = &c.calls
 	c.refusals.recoveries = &c.recoveries
+	c.recoveries.loading.run = c.run
 	c.finality.slowFinishes = &c.guarantee.slowFinishes
 	c.loss = noDataLoss{outages: &c.hazards.outages, drain: &c.drain, recoveries: &c.recoveries, ordering: &c.ordering, during: make([]int64, len(c.run.faults.kinds))}
 	c.hazards.replicas = &c.loss.replicas
@@ -213,6 +214,7 @@ func (c *Checker) checkEvent(e *history.Event) error {
 		c.hazards.note(e)
 		c.drain.stranded.note(e)
 		c.refusals.note(e)
+		c.recoveries.loading.note(e)
 		return c.note(e)
 	}
 	return fmt.Errorf("unknown event type")

@@ -57,6 +57,7 @@ func declareComesBack() declaration {
 type comesBack struct {
 	run *run
 	findings
+	loading      loading
 	brokers      []brokerRecovery // Recovery state, by broker number.
 	restartedAt  []int64          // Time of the latest restart, by broker number; 0 if there was none.
 	recordsReady bool             // Whether this history has events for brokers becoming ready.
@@ -93,6 +94,7 @@ func (p *comesBack) reset(broker int, outcome string) {
 
 // recordDown records that a broker went down.
 func (p *comesBack) recordDown(broker int, name string) {
+	p.loading.endFlood()
 	p.reset(broker, "was still not ready at "+p.run.at(p.run.now))
 	p.brokers[broker] = brokerRecovery{name: strings.Clone(name), down: true}
 }
@@ -113,6 +115,7 @@ func (p *comesBack) restarted(broker int) {
 	p.restartedAt = grown(p.restartedAt, broker)
 	p.restartedAt[broker] = p.run.now
 	p.started(broker, false)
+	p.loading.restarted()
 	if b := p.of(broker); b.down && p.recordsReady && !b.joining.isOpen() {
 		b.joining = p.run.onBrokers.of(broker).open(rejoining, p.run.now)
 	}
@@ -124,6 +127,7 @@ func (p *comesBack) restarted(broker int) {
 // delivered handles a broker's delivery of a message that was first sent at the given time. A
 // restarted broker that delivers a new message has started, whether or not it is noted as ready.
 func (p *comesBack) delivered(broker int, sent int64) {
+	p.loading.delivered(sent)
 	if b := p.of(broker); b.starting.isOpen() && sent > b.since {
 		b.starting.end(p.run.now)
 		p.run.allowSlowRecovery()
@@ -152,6 +156,7 @@ func (p *comesBack) mayBeStarting(sent int64) excuseCause {
 
 // limitStarts ends the workload's excuse for the restarts that have taken too long.
 func (p *comesBack) limitStarts() {
+	p.loading.limit()
 	for i := range p.brokers {
 		if x := p.brokers[i].starting; x.isOpen() && p.run.now > x.from+finding.RestartAllowance(p.run.boot) {
 			x.end(x.from + finding.RestartAllowance(p.run.boot))
@@ -209,9 +214,14 @@ func (p *comesBack) deadline(broker int) (d deadline, by excuseCause, suspended 
 	since, all, ofPeers := p.brokers[broker].since, &p.run.onBrokers.any, (of &^ clockJump).when(!p.run.cfg.Available)
 	damaged := p.run.onBrokers.since(broker, since, damagedBroker) | p.diskFaultsMet(broker)&diskError
 	from := max(since, p.run.onBrokers.lastEnd(broker, of), all.lastEnd(ofPeers))
-	d = deadline{from: from, allowed: p.run.cfg.Recovery, slack: finding.RestartAllowance(p.run.boot), on: p.neededForStart(broker)}
+	d = deadline{from: from, allowed: p.run.cfg.Recovery, slack: p.allowance(), on: p.neededForStart(broker)}
 	by = p.run.onBrokers.since(broker, since+1, of) | all.since(since+1, ofPeers) | damaged
 	return d, by, p.run.onBrokers.active(broker, of)|all.active(ofPeers)|damaged != 0
+}
+
+// allowance returns how much longer than the recovery bound a restarted broker may take to be ready.
+func (p *comesBack) allowance() int64 {
+	return finding.RestartAllowance(p.run.boot) + p.loading.allowance
 }
 
 // neededForStart returns the brokers whose wait for a CPU delays a restart. A replica is not ready until
@@ -303,7 +313,7 @@ func (p *comesBack) failed(broker int, e *history.Event) {
 	if b.since > 0 {
 		d = p.run.timeout(b.since, p.neededForStart(broker))
 		if p.run.cfg.Recovery > 0 {
-			d.allowed = min(d.allowed, p.run.cfg.Recovery+finding.RestartAllowance(p.run.boot))
+			d.allowed = min(d.allowed, p.run.cfg.Recovery+p.allowance())
 		}
 	}
 	if b.overdue != nil { // This violation reports the same absence, which was proven at the deadline.
@@ -338,7 +348,7 @@ func (p *comesBack) hinderedStart(broker int, e *history.Event) excuseCause {
 
 func (p *comesBack) result() rawResult {
 	j := rawResult{findings: p.run.conclude(&p.findings), exposure: counts{"brokers-recovered": p.ready},
-		bounds: Bounds{boundRecovery: p.run.cfg.Recovery, boundSlowStart: finding.RestartAllowance(p.run.boot)}}
+		bounds: Bounds{boundRecovery: p.run.cfg.Recovery, boundSlowStart: finding.RestartAllowance(p.run.boot), boundLoading: p.loading.allowance}}
 	j.checked = p.ready + int64(len(p.run.brokers)) // Every broker also had to keep running.
 	outcome := "was still not ready at " + p.run.at(p.run.now)
 	for broker, b := range p.brokers {

@@ -56,6 +56,7 @@ type Bounds map[string]int64
 const (
 	boundRecovery         = "recovery"
 	boundSlowStart        = "slow-start-allowance"
+	boundLoading          = "backlog-allowance"
 	boundLongestExtension = "longest-extension"
 	boundMessageTimeout   = "message-timeout"
 	boundNoticeLag        = "notice-lag"

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The rules for a node that refuses publishes because it is busy; see the package comment.
+// The rules for a node that refuses publishes because it is busy; see docs/broker/client-contract.md.
 
 const (
 	codeBusy = "REFUSED"

@@ -1,4 +1,4 @@
-"""The rules for a node that refuses publishes because it is busy; see client/doc.go."""
+"""The rules for a node that refuses publishes because it is busy; see docs/broker/client-contract.md."""
 
 import math
 import time

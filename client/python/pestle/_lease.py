@@ -1,4 +1,4 @@
-"""The state machine of a delivery; see client/doc.go."""
+"""The state machine of a delivery; see docs/broker/client-contract.md."""
 
 import asyncio
 import weakref

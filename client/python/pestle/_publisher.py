@@ -1,4 +1,4 @@
-"""The state machine of a publish; see client/doc.go."""
+"""The state machine of a publish; see docs/broker/client-contract.md."""
 
 import asyncio
 import contextlib
