@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The rules for a node that refuses publishes because it is busy; see docs/broker/client-contract.md.
+// The rules for a node that refuses publishes because it is busy; see the package comment.
 
 const (
 	codeBusy = "REFUSED"

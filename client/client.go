@@ -1,19 +1,3 @@
-// Package client publishes to and consumes from Pestle's broker. It fails over between nodes and
-// clusters, repeats a publish only if that cannot store it twice, and extends the lease of a
-// message while its handler runs. It also works with nsqd, within the features that nsqd has.
-//
-//	c, err := client.Dial(ctx, client.Config{Addresses: []string{"a:4150", "b:4150", "c:4150"}})
-//	if err != nil {
-//		return err
-//	}
-//	defer c.Close()
-//	_, err = c.Publish(ctx, client.Message{Topic: "orders", Key: customer, IdempotencyKey: id, Body: body})
-//
-//	err = c.Channel("orders", "billing").Consume(ctx, func(ctx context.Context, d *client.Delivery) error {
-//		return bill(ctx, d.Body) // nil finishes the message, and an error retries it
-//	}, client.Concurrency(8))
-//
-// The guide is docs/broker/go-client.md, and the guarantees are in docs/broker/client-contract.md.
 package client
 
 import (

@@ -24,7 +24,7 @@ const (
 // Its context has the values of the one given to Consume, and the message's trace. It ends, with
 // the cause ErrLeaseLost, when the lease ends without an answer or a shutdown gives up the handler.
 // It does not end when the handler returns, so PublishAsync may use it. At the latest, it ends
-// with the cause ErrClosed when the client has closed; docs/broker/go-client.md has the one exception.
+// with the cause ErrClosed when the client has closed; the package comment has the one exception.
 type Handler func(ctx context.Context, d *Delivery) error
 
 type rejection struct{ error }

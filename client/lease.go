@@ -8,7 +8,7 @@ import (
 	"pestle/broker/nsq"
 )
 
-// This file is the state machine of a delivery; see docs/broker/client-contract.md. All its
+// This file is the state machine of a delivery; see the package comment. All its
 // functions need the subscription's lock.
 
 type leaseState uint8

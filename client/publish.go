@@ -172,7 +172,7 @@ func milliseconds(d time.Duration) int64 {
 // sequence identifies the messages whose order the client keeps.
 type sequence struct{ topic, key string }
 
-// stage is the state of a publish; see docs/broker/client-contract.md.
+// stage is the state of a publish; see the package comment.
 type stage uint8
 
 const (

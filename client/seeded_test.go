@@ -28,7 +28,7 @@ const (
 	longestHandler  = 20 * time.Second
 )
 
-// TestContract checks docs/broker/client-contract.md in virtual time. A seed decides the handlers,
+// TestContract checks the contract in doc.go in virtual time. A seed decides the handlers,
 // callers, faults and the shutdown, but not how Go schedules goroutines. The test and its model
 // compile with the library of release 0.4.0 too, which breaks many of the rules.
 //

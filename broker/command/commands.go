@@ -1,6 +1,3 @@
-// Package command holds the commands that run and operate Pestle's broker. The pestle and
-// pestled programs both register them. The package must not import the harness, so that
-// pestled stays small.
 package command
 
 import "github.com/spf13/cobra"

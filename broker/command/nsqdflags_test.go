@@ -73,7 +73,7 @@ func TestPrintedDefaultsCanBeUncommented(t *testing.T) {
 }
 
 func TestStaticEveryNSQDFlagIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../docs/broker/deployment.md")
+	page, err := os.ReadFile("../../docs/broker/start.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func TestStaticEveryNSQDFlagIsDocumented(t *testing.T) {
 			}
 		}
 		if !strings.Contains(section, "`--"+name+"`") {
-			t.Errorf("deployment.md does not list --%s in the right table", name)
+			t.Errorf("start.md does not list --%s in the right table", name)
 		}
 	}
 }

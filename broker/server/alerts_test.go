@@ -49,10 +49,10 @@ func TestStaticAlertRulesHaveUnitTestsAndRunbooks(t *testing.T) {
 		}
 		return string(data)
 	}
-	rules, tests, guide := read("deploy/prometheus/alerts.yaml"), read("deploy/prometheus/alerts_test.yaml"), read("docs/broker/operating.md")
+	rules, tests, guide := read("deploy/prometheus/alerts.yaml"), read("deploy/prometheus/alerts_test.yaml"), read("docs/broker/runbooks.md")
 	for _, m := range regexp.MustCompile(`alert: (\w+)`).FindAllStringSubmatch(rules, -1) {
 		if !strings.Contains(tests, "alertname: "+m[1]+"\n") || !strings.Contains(guide, "`"+m[1]+"`") {
-			t.Errorf("%s must have a unit test and be listed in operating.md", m[1])
+			t.Errorf("%s must have a unit test and be listed in runbooks.md", m[1])
 		}
 	}
 	for _, m := range regexp.MustCompile(`runbook: ([^#\s]+)#?(\S*)`).FindAllStringSubmatch(rules, -1) {

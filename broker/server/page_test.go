@@ -15,7 +15,7 @@ import (
 var update = flags.Bool("update", false, "rewrite the generated parts of the manual")
 
 const (
-	httpPage    = "../../docs/broker/http-and-metrics.md"
+	httpPage    = "../../docs/broker/protocol.md"
 	metricsPage = "../../docs/reference/metrics.md"
 )
 

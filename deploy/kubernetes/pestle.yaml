@@ -1,5 +1,53 @@
-# Three nodes of Pestle's broker. Before you apply this file, set the image and create the
-# Secrets pestle-tls and pestle-access; docs/broker/deployment.md has the commands.
+# Three nodes of Pestle's broker. Before you apply this file, set the image and create the Secrets
+# pestle-tls and pestle-access; docs/broker/operate.md has the commands.
+#
+# Clients connect to pestle.mq.svc:4150, if the namespace is mq. Consumers may instead use
+# pestle.mq.svc:4151 as their nsqlookupd address, if their library sends the token with a lookup.
+# Prometheus must scrape the pods, not the Service, with a token that has the grant "metrics".
+#
+# The pods meet the restricted pod security standard. Before production, review these points:
+#
+#  - Each client chooses whether to use TLS. Enable the commented flag to require it. The probes
+#    keep working, but Prometheus, discovery and pestled cluster then need HTTPS. NSQ's client
+#    libraries usually look up brokers without TLS, so give such consumers the address
+#    pestle.mq.svc:4150 instead.
+#  - Each broker's pod can read every node's key and ops.token, because the pods of a StatefulSet
+#    share their Secrets. Updates of the Secret reach the brokers without a restart.
+#  - The pods only prefer different machines. Make the anti-affinity required if you have three
+#    machines or zones.
+#  - There is no memory limit. See docs/broker/limits.md before you set one.
+#
+# .ci/check-kubernetes runs this file on Kubernetes 1.34, with a rolling update and a replaced
+# volume. That cluster has one machine and no registry or cert-manager, so anti-affinity, drains,
+# network volumes, image pulls and the Certificate below are not tested.
+#
+# A pod that starts with an empty volume under its old ID is quarantined. Give it an ID that was
+# never used. For pestle-2, which was node 3:
+#
+# 1. Run pestled certs create certs --node 4 --host '*.pestle-nodes.mq.svc' --host pestle.mq.svc,
+#    and add node-4.crt and node-4.key to the Secret.
+# 2. In pestle-2.toml of the ConfigMap, add join = true, and change 3 to 4 in id, in cluster and in
+#    the four file names.
+# 3. Delete the claim data-pestle-2 and the pod, so that the pod starts with an empty volume.
+# 4. Run kubectl -n mq exec pestle-0 -- /pestled cluster replace 3 --new 4 --address
+#    pestle-2.pestle-nodes:4160.
+#
+# To grow the cluster, add a file with join = true and a certificate for each new pod, raise
+# replicas, and then add the nodes. Remove a node from the cluster before you lower replicas.
+#
+# For certificates from cert-manager, use an issuer that fills in ca.crt, such as one of the type
+# "ca". One certificate may name all nodes. In the ConfigMap, change every certificate to
+# /tls/tls.crt and every key to /tls/tls.key.
+#
+#   apiVersion: cert-manager.io/v1
+#   kind: Certificate
+#   metadata: {name: pestle}
+#   spec:
+#     secretName: pestle-tls
+#     issuerRef: {name: my-ca}
+#     usages: [digital signature, key encipherment, server auth, client auth]
+#     uris: ["pestle://mq/node/1", "pestle://mq/node/2", "pestle://mq/node/3"]
+#     dnsNames: ["*.pestle-nodes.mq.svc", pestle.mq.svc]
 apiVersion: v1
 kind: ConfigMap
 metadata:

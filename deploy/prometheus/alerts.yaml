@@ -2,6 +2,9 @@
 # that has never responded is noticed only if its job's name starts with "pestle", or if it has the
 # labels of the Kubernetes manifest. The annotation "runbook" names a page in Pestle's source tree.
 #
+# With access control, give the job a token with the grant "metrics" in authorization.credentials_file.
+# If the nodes require TLS, scrape port 4152 with "scheme: https" and a tls_config.
+#
 #   promtool test rules alerts_test.yaml
 groups:
   - name: pestle-nodes
@@ -100,7 +103,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Group {{ $labels.group }} had more than 10 elections in 30 minutes.
-          runbook: docs/broker/operating.md#alerts
+          runbook: docs/broker/runbooks.md#alerts
   - name: pestle-channels
     rules:
       - alert: PestleChannelStalled
@@ -111,19 +114,19 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Channel {{ $labels.topic }}/{{ $labels.channel }} has a backlog, and a message that is over an hour old.
-          runbook: docs/broker/operating.md#alerts
+          runbook: docs/broker/runbooks.md#alerts
       - alert: PestleDeadLetters
         expr: max by (namespace, job, topic, channel) (increase(pestle_channel_dead_letters_total[15m])) > 0
         labels: {severity: warning}
         annotations:
           summary: Channel {{ $labels.topic }}/{{ $labels.channel }} has moved messages to its dead-letter topic.
-          runbook: docs/broker/retries.md
+          runbook: docs/broker/use.md#retries
       - alert: PestleMessagesExpired
         expr: max by (namespace, job, topic, channel) (increase(pestle_channel_expired_total[15m])) > 0
         labels: {severity: warning}
         annotations:
           summary: Messages of channel {{ $labels.topic }}/{{ $labels.channel }} expired before they were finished.
-          runbook: docs/broker/retention.md
+          runbook: docs/broker/use.md#retention
   - name: pestle-tls
     rules:
       - alert: PestleCertificateExpiresSoon
@@ -131,31 +134,31 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The {{ $labels.use }} {{ $labels.kind }} of {{ $labels.instance }} expires within 14 days.
-          runbook: docs/broker/tls.md#renew-certificates
+          runbook: docs/broker/secure.md#renew-certificates
       - alert: PestleCertificateExpiresNow
         expr: pestle_tls_certificate_expiry_timestamp_seconds - time() < 86400
         labels: {severity: critical}
         annotations:
           summary: The {{ $labels.use }} {{ $labels.kind }} of {{ $labels.instance }} expires within a day, or has expired.
-          runbook: docs/broker/tls.md#renew-certificates
+          runbook: docs/broker/secure.md#renew-certificates
       - alert: PestleCertificateReloadFailed
         expr: pestle_tls_reload_failed == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: Node {{ $labels.instance }} cannot use its new {{ $labels.use }} certificate files.
-          runbook: docs/broker/tls.md#renew-certificates
+          runbook: docs/broker/secure.md#renew-certificates
       - alert: PestlePeerRefused
         expr: increase(pestle_peer_connections_refused_total{reason!="handshake"}[5m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: Peer authentication fails on {{ $labels.instance }} with the reason {{ $labels.reason }}.
-          runbook: docs/broker/tls.md#refused-connections
+          runbook: docs/broker/runbooks.md#refused-connections
       - alert: PestlePeerTLSIncomplete
         expr: pestle_peer_tls_required == 0 and on (job, instance) pestle_tls_reload_failed{use="peer"}
         for: 1d
         labels: {severity: warning}
         annotations:
           summary: Node {{ $labels.instance }} has a peer certificate, but still accepts peers without one.
-          runbook: docs/broker/tls.md#turn-tls-on-in-a-running-cluster
+          runbook: docs/broker/secure.md#turn-tls-on-in-a-running-cluster

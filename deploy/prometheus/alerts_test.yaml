@@ -212,7 +212,7 @@ tests:
           - exp_labels: {severity: warning, job: pestle, group: "1"}
             exp_annotations:
               summary: Group 1 had more than 10 elections in 30 minutes.
-              runbook: docs/broker/operating.md#alerts
+              runbook: docs/broker/runbooks.md#alerts
 
   - name: a backlog is old, while another channel has only deferred messages
     interval: 1m
@@ -228,7 +228,7 @@ tests:
           - exp_labels: {severity: warning, job: pestle, topic: orders, channel: billing}
             exp_annotations:
               summary: Channel orders/billing has a backlog, and a message that is over an hour old.
-              runbook: docs/broker/operating.md#alerts
+              runbook: docs/broker/runbooks.md#alerts
 
   - name: messages are given up now, and were given up long ago
     interval: 1m
@@ -245,14 +245,14 @@ tests:
           - exp_labels: {severity: warning, job: pestle, topic: orders, channel: billing}
             exp_annotations:
               summary: Channel orders/billing has moved messages to its dead-letter topic.
-              runbook: docs/broker/retries.md
+              runbook: docs/broker/use.md#retries
       - eval_time: 2m
         alertname: PestleMessagesExpired
         exp_alerts:
           - exp_labels: {severity: warning, job: pestle, topic: orders, channel: audit}
             exp_annotations:
               summary: Messages of channel orders/audit expired before they were finished.
-              runbook: docs/broker/retention.md
+              runbook: docs/broker/use.md#retention
 
   - name: certificates expire in an hour, in a week and in a year
     interval: 1m
@@ -267,18 +267,18 @@ tests:
           - exp_labels: {severity: warning, job: pestle, instance: a, use: peer, kind: certificate}
             exp_annotations:
               summary: The peer certificate of a expires within 14 days.
-              runbook: docs/broker/tls.md#renew-certificates
+              runbook: docs/broker/secure.md#renew-certificates
           - exp_labels: {severity: warning, job: pestle, instance: b, use: peer, kind: certificate}
             exp_annotations:
               summary: The peer certificate of b expires within 14 days.
-              runbook: docs/broker/tls.md#renew-certificates
+              runbook: docs/broker/secure.md#renew-certificates
       - eval_time: 1m
         alertname: PestleCertificateExpiresNow
         exp_alerts:
           - exp_labels: {severity: critical, job: pestle, instance: a, use: peer, kind: certificate}
             exp_annotations:
               summary: The peer certificate of a expires within a day, or has expired.
-              runbook: docs/broker/tls.md#renew-certificates
+              runbook: docs/broker/secure.md#renew-certificates
 
   - name: a reload keeps failing, and another failed between two file writes
     interval: 1m
@@ -292,7 +292,7 @@ tests:
           - exp_labels: {severity: warning, job: pestle, instance: a, use: peer}
             exp_annotations:
               summary: Node a cannot use its new peer certificate files.
-              runbook: docs/broker/tls.md#renew-certificates
+              runbook: docs/broker/secure.md#renew-certificates
 
   - name: a peer is refused, and a port scan is not reported
     interval: 1m
@@ -306,7 +306,7 @@ tests:
           - exp_labels: {severity: warning, job: pestle, instance: a, reason: expired}
             exp_annotations:
               summary: Peer authentication fails on a with the reason expired.
-              runbook: docs/broker/tls.md#refused-connections
+              runbook: docs/broker/runbooks.md#refused-connections
 
   - name: a rollout of TLS was left unfinished, and another cluster has no TLS
     interval: 4m
@@ -323,4 +323,4 @@ tests:
           - exp_labels: {severity: warning, job: pestle, instance: a}
             exp_annotations:
               summary: Node a has a peer certificate, but still accepts peers without one.
-              runbook: docs/broker/tls.md#turn-tls-on-in-a-running-cluster
+              runbook: docs/broker/secure.md#turn-tls-on-in-a-running-cluster

@@ -12,6 +12,31 @@ info:
     which repeats the `Warning` headers. A duration is a string such as `500ms`, `1h30m` or `7d`.
 
     With access control, a request needs one of the permissions in its `x-permission`.
+
+    Parameters go in the query string. Most routes ignore an unknown one, and warn about it. These refuse
+    one with 400 `UNKNOWN_PARAMETER`: `/publish`, `/channel/pull`, `/channel/answer`, `/topic/grow`,
+    `/topic/deduplication`, `GET /channel/seek`, `/livez`, `/readyz`, `/can-stop`, `/stats/history`,
+    `/access` and `DELETE /cluster/replace`.
+
+    Creating, pausing, emptying and deleting apply to all partitions, and return when all have done it. The
+    partitions do not act at the same instant. If the response is lost or is `QUORUM_LOST`, the request
+    eventually takes effect on all partitions or on none.
+
+    With `--auto-create-topics=false` or `--auto-create-channels=false`, a missing name gives
+    `TOPIC_NOT_FOUND` or `CHANNEL_NOT_FOUND`. A node catches up with the cluster before it refuses.
+    Ephemeral names and the dead-letter topic of a policy are still created.
+
+    The routes of nsqd 1.3.0 differ in these ways:
+
+    - `/mpub` honours `defer`, refuses bytes after the last message of a binary body, decompresses gzip, and
+      refuses any other encoding with 415.
+    - An invalid name in `/topic/delete`, `/topic/pause` or `/topic/unpause` gives 400 `INVALID_TOPIC`, not
+      404.
+    - `/debug/freememory` and `/debug/setblockrate` return 200, not 500.
+    - `/stats` and `/info` have more keys, and an error may have a `detail`. Depths and message counts
+      survive restarts, and `pub_counts` lists all of a producer's topics.
+    - With `--tls-required`, `/livez`, `/readyz`, `/can-stop` and `/healthz` stay open on the plain port.
+    - Access control covers HTTP too, and requests from other sites or for unknown host names are refused.
 servers:
   - url: http://127.0.0.1:4151
 security: [{}, {token: []}, {password: []}, {certificate: []}]
@@ -22,6 +47,21 @@ paths:
     post:
       operationId: publish
       summary: Publish one message
+      description: |
+        The first of these selects the partition: `partition`; `key`, even an empty one, as `(murmur2(key) &
+        0x7fffffff) % partitions`; the same hash of the idempotency key. Without any, each node uses the
+        partitions in turn. The body is stored as it is, whatever its encoding.
+
+        Idempotency keys are remembered by partition. Finishing or emptying messages forgets no key; deleting
+        the topic forgets all.
+
+        A message's own `ttl` is checked when the message is about to be delivered, so until then it counts
+        toward the channel's depth. On a topic with `max_length`, the message at the head of each channel is
+        also checked every second.
+
+        On every route that publishes, a valid `traceparent` becomes a header of each message, together with
+        `tracestate`, by the rules of the client libraries. These two never make a publish fail, and are left
+        out below feature level 2.
       tags: [messages]
       x-permission: [publish]
       parameters:
@@ -45,6 +85,8 @@ paths:
     post:
       operationId: publishAtomically
       summary: Publish several messages to one partition, atomically
+      description: |
+        The messages share the key and the headers. `--max-body-size` applies before and after decompression.
       tags: [messages]
       x-permission: [publish]
       parameters:
@@ -70,6 +112,9 @@ paths:
     post:
       operationId: publishToChannel
       summary: Publish messages that only one channel receives
+      description: |
+        The messages are not retained for a replay, and only that channel's length counts toward `max_length`.
+        The channel must exist, and the topic must not be paused.
       tags: [messages]
       x-permission: [publish]
       parameters:
@@ -93,6 +138,24 @@ paths:
     post:
       operationId: publishBatch
       summary: Publish messages that each have their own key and headers, not atomically
+      description: |
+        The request may have at most `--max-body-size`.
+
+        An unknown field or an invalid message fails the whole request, and nothing is stored. Half of a
+        surrogate pair, such as `"\ud83d"`, is invalid. Otherwise the response has a result for each message, in
+        order.
+
+        The status is 200 only if every message is stored. Otherwise it is 409 or 503, and each failed result
+        has an error code.
+
+        With these results, the status is 503 only if nothing was stored and the node is unavailable for every
+        message, as without a majority. You can then send the batch again. After 409, which includes a full
+        topic and an unknown outcome, decide by each result's code whether to retry, because a blind retry could
+        store other messages twice.
+
+        Messages with the same key are stored in the order of the list, but a later one may be stored although
+        an earlier one failed. With an `idempotency_key` on each message, it is safe to send the whole batch
+        again.
       tags: [messages]
       x-permission: [publish]
       parameters:
@@ -112,6 +175,21 @@ paths:
     post:
       operationId: pull
       summary: Wait for messages, and lease them
+      description: |
+        Like `SUB`, it creates the topic and the channel on first use. A `wait` below 100ms is raised to that.
+        The `lease` may be from 1s to `--max-msg-timeout`.
+
+        The response comes soon after the first message, or when the messages have reached 1 MiB. An empty list
+        does not prove that the channel is empty, but a node that knows that it lacks a majority responds with
+        503 `READ_ONLY_DEGRADED` instead. Give clients and proxies a timeout longer than `wait`. A pull ends
+        when its caller disconnects, but the messages of a lost response return only after their lease.
+
+        A node serves all pulls of a channel from one limited subscription. It ends after 30 seconds without
+        pulls and without messages that a worker may still finish.
+
+        The statistics and the admin UI list each worker with the client ID `http`, its address, its
+        `User-Agent` and its own counts. Behind a proxy, give each worker its own `User-Agent`. A new connection
+        continues the row of an idle one with the same host and `User-Agent`.
       tags: [messages]
       x-permission: [subscribe]
       parameters:
@@ -129,6 +207,26 @@ paths:
     post:
       operationId: answer
       summary: Finish, retry, postpone, reject or extend pulled messages
+      description: |
+        - `finish`: The message is done, as with `FIN`. A late finish counts too.
+        - `retry`: The message has failed, as with `REQ`. The channel's policy applies.
+        - `postpone`: It returns after the delay, and no failure is counted.
+        - `reject`: It becomes a dead letter.
+        - `extend`: The lease starts again, up to `--max-msg-timeout` after the delivery. The receipt stays
+          valid.
+
+        The `delay` of a retry may be up to `--max-req-timeout`. The results and the status are as for
+        `/publish`, with `{}` for a success. A result may have these errors:
+
+        - `LEASE_LOST`: The lease has run out, the message was answered before, or the node that delivered it
+          has restarted. For a late `finish`, a node remembers the last 32,768 expired leases of a channel for
+          `--max-msg-timeout`.
+        - `NO_ANSWER`: That node did not respond within 2 seconds, or lost the partition's leader during a late
+          `finish`. It is safe to send the answer again.
+        - `NO_DEAD_LETTER_TOPIC`: The message cannot be rejected, and is still leased.
+
+        A receipt is an opaque string that stands for one delivery. Delivery is at least once: if the delivering
+        node fails, its messages are delivered again, and so may those that were finished just before.
       tags: [messages]
       x-permission: [subscribe]
       parameters:
@@ -146,6 +244,14 @@ paths:
     get:
       operationId: peek
       summary: List a channel's unfinished messages without delivering them
+      description: |
+        The list is in offset order, and includes the messages that a paused topic holds back. One request reads
+        up to 64 MiB, so a search can return no messages and still have a `next`. With `state=dead`, `partition`
+        refers to the dead-letter topic, and `attempts` counts failures.
+
+        Only a partition's leader knows which messages are in flight. Another node answers from the replicated
+        state and sets `exact` to false: it lags by about 20 ms, and it shows a message that timed out as in
+        flight and a redelivered one as waiting.
       tags: [messages]
       x-permission: [read]
       parameters:
@@ -182,6 +288,8 @@ paths:
     post:
       operationId: cancelMessage
       summary: Remove a delayed message that is not due yet
+      description: |
+        It fails with `MESSAGE_ALREADY_DUE` if the delay has ended. Otherwise it is like `/message/delete`.
       tags: [messages]
       x-permission: [admin]
       parameters:
@@ -194,6 +302,10 @@ paths:
     post:
       operationId: deleteMessage
       summary: Remove a message in any state
+      description: |
+        Afterwards the message is not delivered again, not even by a replay. A delivery that was already on its
+        way still arrives. The bytes stay in the journal until their file is freed. Removing a message searches
+        the channel's deferred messages, which takes about a millisecond for each million of them.
       tags: [messages]
       x-permission: [admin]
       parameters:
@@ -206,6 +318,11 @@ paths:
     post:
       operationId: createTopic
       summary: Create a topic, unless it exists
+      description: |
+        - Asking for an existing topic with another count gives 409 `PARTITION_COUNT_MISMATCH`. Without
+          `partitions`, any existing topic is accepted.
+        - Clients may start before their topic is set up. If one created the topic by using it, and it has no
+          ordered channel, the first request with a higher count adds the partitions.
       tags: [topics]
       x-permission: [admin]
       parameters:
@@ -218,6 +335,24 @@ paths:
     post:
       operationId: growTopic
       summary: Add partitions to a topic
+      description: |
+        The request is safe to repeat, and takes effect wholly or not at all. A topic with an ordered channel
+        gives 409 `ORDER_AT_RISK`, unless `reorder` is set. Doubling the count moves half of the keys, and most
+        other changes move more.
+
+        Stored messages stay where they are, with their IDs, and clients stay connected. Publishes wait for
+        about a tenth of a second, or until all of the topic's data groups have a leader. A new partition has
+        every channel, policy, pause and retention limit before its first message. Limits that apply to each
+        partition, such as `max_length`, then allow more in total, and the partitions of an ordered channel are
+        rebalanced.
+
+        **Idempotency keys stay valid.** A retry is recognized in the partition that stored the first attempt. A
+        node that lags behind the change refuses an idempotent publish with `PARTITIONS_CHANGED`; nothing was
+        stored, so retry.
+
+        With a deduplication window, the old partitions keep their share of `max_keys`, and each new one gets
+        the same share, as long as the total stays within 1,000,000. Beyond that, and when you set the window
+        again, `max_keys` is divided anew, and the old partitions keep their larger share for one more window.
       tags: [topics]
       x-permission: [admin]
       parameters:
@@ -244,6 +379,8 @@ paths:
     post:
       operationId: emptyTopic
       summary: Discard the messages that no channel has received
+      description: |
+        It also discards the retained messages.
       tags: [topics]
       x-permission: [admin]
       parameters:
@@ -287,6 +424,36 @@ paths:
     post:
       operationId: setRetention
       summary: Replace a topic's limits
+      description: |
+        A limit that the body leaves out is removed, and the response warns about that. If neither `max_age` nor
+        `max_bytes` is left, the messages that were stored only for a replay are discarded. The response counts
+        them in `discarded_count`, as does `/topic/apply`, also in a dry run.
+
+        An unfinished message expires only under `ttl`, `drop_oldest` or `"keep_unfinished": false`.
+
+        - A message that is too old is never delivered. Without a consumer, it expires within about a second.
+        - A message never expires while a consumer holds it, or while it waits for a delay or a requeue. The age
+          of a delayed message counts from its due time. On a topic without channels, the messages behind a
+          delayed one expire only once `max_age` and `max_bytes` no longer retain them.
+        - With `refuse`, a publish that does not fit stores nothing. It gets `TOPIC_FULL`. Messages in flight
+          and deferred ones count toward the length. A batch of more than `max_length` messages can never fit,
+          and gets `BATCH_TOO_BIG`.
+        - `refuse` does not apply to `max_bytes`. To bound a backlog without losing messages, use `max_length`.
+        - With `drop_oldest`, only waiting messages count, and not those for which a consumer has unused `RDY`.
+          Partitions in which messages have waited for half a second divide that `RDY` among them. The next in
+          line is dropped first; a requeued or delayed message joins the line when it is due. A burst first
+          fills the consumers, and the rest is trimmed about 20 ms later. For example, with `max_length` 100 and
+          an idle consumer with `RDY` 10, a burst of 150 messages delivers the first 10, drops the next 40 and
+          keeps the last 100.
+        - When you set `max_age` or `max_bytes`, the messages that are stored at that moment are retained too.
+          `/topic/empty` discards the retained messages. `/channel/empty` does not.
+        - Messages that were published while the topic was paused do not expire until it is resumed. With
+          `refuse`, they do count toward `max_length`.
+
+        `max_bytes` is approximate if sizes vary, because a message in an older journal file counts with the
+        mean size of its index page. It limits the messages, not the files. A retained topic can take up to four
+        times its size on disk, even if the other topics are small and idle: one of their messages is enough to
+        keep an old journal file until it is compacted.
       tags: [topics]
       x-permission: [admin]
       parameters:
@@ -319,6 +486,10 @@ paths:
     post:
       operationId: setDeduplication
       summary: Replace a topic's deduplication window
+      description: |
+        A key is remembered for `window` after the publish that stored it, and no longer. No other topic can
+        shorten the window. Without a window, the topics of a data group share 32,768 keys. Beyond that, the
+        topic with the most keys there forgets their older half.
       tags: [topics]
       x-permission: [admin]
       parameters:
@@ -357,6 +528,9 @@ paths:
     post:
       operationId: createChannel
       summary: Create a channel, unless it exists
+      description: |
+        `start` takes the positions of a seek, and applies only if the channel is new. The request is atomic,
+        and safe to repeat. A topic's first channel skips the waiting messages before its position.
       tags: [channels]
       x-permission: [admin]
       parameters:
@@ -373,6 +547,8 @@ paths:
     post:
       operationId: deleteChannel
       summary: Delete a channel with its messages
+      description: |
+        Its consumers are disconnected, and create it again if they reconnect.
       tags: [channels]
       x-permission: [admin]
       parameters:
@@ -385,6 +561,8 @@ paths:
     post:
       operationId: emptyChannel
       summary: Discard a channel's unfinished messages
+      description: |
+        It discards the waiting, deferred and in-flight messages.
       tags: [channels]
       x-permission: [admin]
       parameters:
@@ -397,6 +575,8 @@ paths:
     post:
       operationId: pauseChannel
       summary: Stop delivering
+      description: |
+        Messages in flight can still be finished.
       tags: [channels]
       x-permission: [admin]
       parameters:
@@ -432,6 +612,10 @@ paths:
     post:
       operationId: setPolicy
       summary: Replace a channel's policy for retries and order
+      description: |
+        The body replaces the whole policy, so `{}` selects the defaults. The channel must exist, and its policy
+        is deleted with it. When the request returns, the policy applies on every partition. The package
+        broker/internal/policy has the rules for failures and dead letters.
       tags: [channels]
       x-permission: [admin]
       parameters:
@@ -467,6 +651,29 @@ paths:
     post:
       operationId: startRedrive
       summary: Start to return a channel's dead letters to it
+      description: |
+        Of chosen dead letters, those that are gone or belong to another channel are skipped, so compare `moved`
+        with `chosen` in the status.
+
+        - It takes the dead letters of that channel that are stored when it starts. Those that every channel of
+          the dead-letter topic has finished are gone, unless the topic retains them. A message that dies again
+          waits for the next redrive.
+        - Each message goes to the end of its original partition with a new ID, no failures and no dead-letter
+          headers. No other channel receives it.
+        - The same entry removes the dead letter from its topic, for all channels. A redrive continues after a
+          leader change or restart, and moves no message twice.
+        - The dead letters of one Raft group return in the order in which they died. The redrive waits while the
+          topic is paused, the disk is full, or the channel has `max_length` unfinished messages, even with
+          `drop_oldest`. It also waits for a paused dead-letter topic to be resumed, if that has received dead
+          letters during the pause.
+        - A second redrive replaces the running one, for example to change the rate.
+
+        A redrive finds only the dead letters in the Raft groups that have a partition of the topic. Others can
+        exist after the topic was deleted and created again, or after the salvage of a dead-letter topic that is
+        shared or has several partitions. The status counts all messages in other groups as `unsearched`.
+        `pestle channel redrive --wait` then exits with 3, unless all chosen dead letters have moved or a peek
+        shows that the channel has none left. To reach them, consume them from their topic, or grow the topic
+        into every data group, which resumes the redrive there.
       tags: [channels]
       x-permission: [admin]
       parameters:
@@ -509,6 +716,35 @@ paths:
     post:
       operationId: seek
       summary: Move a channel to another position
+      description: |
+        The channel then delivers every stored message from the position on, as if for the first time. A time
+        selects the first message whose timestamp is not before it. An offset needs `partition` if the topic has
+        several. With an offset or a message ID, only that partition moves.
+
+        The direction is decided for each partition:
+
+        - A seek goes forwards to `latest`, to an offset or ID after the newest message that the channel has
+          ever delivered, or to a time that is later than a message without a delay which still waits for its
+          first delivery. It skips the earlier unfinished messages, even delayed ones.
+        - Any other seek goes backwards. The earlier unfinished messages stay, with their delays, attempts and
+          failures. Only the part of an earlier replay that the channel has not come to is skipped, apart from
+          messages that are not due yet.
+
+        Consumers stay connected. The messages that they hold are taken back, and a late `FIN` for one of them
+        fails. A message that stays may count one attempt, but no failure, for a delivery that never reached its
+        consumer. From the position on, attempts, failure counts and requeue delays start again, but a message
+        that was published with a delay is still never early. Without `max_age` or `max_bytes`, only the
+        messages that some channel has not finished are left to replay.
+
+        The `ttl` of a replayed message, and its own time to live, count from the channel's latest seek.
+        `max_age` still counts from the publish or the due time. Replayed messages do not count toward
+        `max_length`. `drop_oldest` never drops them, and trims the later messages once the replay is over.
+
+        A replay includes the messages that became dead letters. If the channel has not finished the redriven
+        copy of one, it receives both. A redriven copy, like a message from `/channel/publish`, never reaches
+        another channel, from feature level 3.
+
+        A seek is atomic in each partition. If it fails with `QUORUM_LOST`, repeat it.
       tags: [channels]
       x-permission: [admin]
       parameters:
@@ -584,6 +820,9 @@ paths:
     get:
       operationId: checkAlive
       summary: Check that the node responds
+      description: |
+        It fails if the event loop has not responded for 2 s. A long recovery, a lost majority and a full disk
+        do not count.
       tags: [monitoring]
       security: []
       responses:
@@ -594,6 +833,13 @@ paths:
     get:
       operationId: checkReady
       summary: Check that the node should get clients
+      description: |
+        - A node is not ready until it has caught up with every group once since its start. It is not ready
+          while it is stopping, quarantined, no member or cut off from a majority, or while its disk hangs or
+          its access file is broken. A full disk counts only while a majority has room.
+        - A node is also not ready while it catches up later: while it copies a snapshot, or lags a second or
+          two behind a leader. After two more seconds it gives up its leaderships, if a majority of the nodes is
+          current.
       tags: [monitoring]
       security: []
       responses:
@@ -604,6 +850,9 @@ paths:
     get:
       operationId: checkHealth
       summary: Check that every group has a working leader
+      description: |
+        It fails if the node is quarantined, stopping or catching up, a group has no leader, or the disk hangs
+        or is full. An election causes a 503 for less than a second.
       tags: [monitoring]
       security: []
       responses:
@@ -614,6 +863,8 @@ paths:
     get:
       operationId: ping
       summary: Check the node's health, as with nsqd
+      description: |
+        It is like `/healthz`, but elections and catching up do not affect it.
       tags: [monitoring]
       security: []
       responses:
@@ -624,6 +875,14 @@ paths:
     get:
       operationId: checkCanStop
       summary: Check that the cluster keeps its majority without a node
+      description: |
+        It fails if some group would lack a majority of voters that respond, hear each other, have disk space,
+        and apply within 2 s what was committed before the request.
+
+        - `can-stop` reserves nothing, so stop one node at a time.
+        - With fewer than three voters, the answer is always no (`NO_SPARE_NODE`).
+        - If full disks already refuse publishes, disk space does not count, so that you can restart a node to
+          grow its disk.
       tags: [monitoring]
       security: []
       parameters:
@@ -635,6 +894,81 @@ paths:
     get:
       operationId: getStats
       summary: Show the statistics of topics, channels and clients
+      description: |
+        It has nsqd's fields, filters and text layout.
+
+        Topics and channels are sorted by name. The filter `channel` leaves out the topics without that channel.
+        Each node lists only the clients that are connected to it, with their own counters. A producer's
+        `pub_counts` has the number of messages that the connection has sent to each topic, for its first 1,000
+        topics. `backend_depth` is always 0. With more than 1,000 topics, the numbers of different topics in
+        `/stats` or `/metrics` can be from different moments.
+
+        The counters of a topic and its channels are sums over its partitions, but its `group` and `leads`
+        describe partition 0. Redriven messages count in `message_count` again, and those in backoff in
+        `deferred_count`.
+
+        The scope selects what `depth`, `message_count` and `message_bytes` include.
+
+        In-flight, deferred, requeued and timed-out messages are counted only by a partition's leader
+        (`"leads":true`), in both scopes and wherever the consumer is connected. With `cluster`, another node
+        includes the in-flight and deferred messages in `depth`.
+
+        A request without `scope` gets `cluster`, unless it comes from nsqadmin or `nsq_stat`. The broker
+        recognises these two by the header `Accept: application/vnd.nsq; version=1.0`, and gives them `node`.
+        They show true totals if they query every node.
+
+        `--stats-scope` sets one default for all callers. Choose `node` for an exporter or agent that adds up
+        the nodes, and `cluster` if nsqadmin can reach only one node.
+
+        A node that knows no leader for a partition counts that partition itself. During an election or a
+        network partition, the sum can therefore be too high. It is too low between the death of a leader and
+        the moment when the other nodes notice it.
+
+        A channel's `removed` and `pestle_channel_removed_total` count the messages that have left it, by cause:
+
+        - `finished`: the message was finished by a consumer, or was outside its sample.
+        - `dead_letter`: the message became a dead letter.
+        - `ttl`, `max_age`, `max_bytes`, `max_length`: the message exceeded that limit of its topic. Its own time to live
+          counts as `ttl`.
+        - `expired`: the message exceeded one of those limits at feature level 2.
+        - `deleted`: the message was cancelled or deleted by its ID. At level 2, this includes `redriven`.
+        - `redriven`: the message was a dead letter, and a redrive took it.
+        - `emptied`: the message was discarded by `/channel/empty`.
+        - `skipped`: the message was passed over by a seek.
+
+        A topic's `removed` and `pestle_topic_removed_total` count the messages that no channel had received yet
+        (`expired`, `deleted`, `redriven` and `emptied`), and the unfinished messages of deleted channels
+        (`channel_deleted`). All of these counts are replicated. Except for `dead_letter`, `expired` and a
+        channel's `deleted`, they start with the first publish or delivery at feature level 3.
+
+        A topic's `refused` counts the messages of well-formed publishes that stored nothing, by error code, and
+        `duplicate_count` counts those that had a known idempotency key. Each node counts the publishes that it
+        has answered since it started, so add up the nodes. A node also logs `TOPIC_FULL`, once a minute for
+        each topic.
+
+        With `--e2e-processing-latency-percentile 0.5,0.99`, each topic and channel reports these percentiles of
+        the time from publish to `FIN` as `e2e_processing_latency`, in nanoseconds. Without the flag, nothing is
+        measured.
+
+        - The values cover between a half and the whole of `--e2e-processing-latency-window-time`, which is 10
+          minutes by default. They are accurate to about 3%.
+        - The partition's leader measures them, wherever the consumer is connected. A node without measurements
+          reports a `count` of 0.
+        - They include messages that a sampling consumer has skipped.
+
+        With `--statsd-address HOST:PORT`, each node sends nsqd's keys for topics, channels, memory and latency
+        by UDP, at startup and then every `--statsd-interval`. The numbers have the scope `node`, so add up the
+        nodes. With the default `--statsd-prefix`, a key looks like
+        `nsq.mq1_example_com_4151.topic.orders.depth`.
+
+        - Under `topic.T.`, the counters are `message_count` and `message_bytes`. The gauges are `depth`,
+          `backend_depth`, and for each percentile a key such as `e2e_processing_latency_99`.
+        - Under `topic.T.channel.C.`, the counters are `message_count`, `requeue_count` and `timeout_count`. The
+          gauges are those of a topic, and `in_flight_count`, `deferred_count` and `clients`.
+        - Under `mem.`, the counter is `gc_runs`. The gauges are the fields of `memory`, except `gc_total_runs`.
+
+        The message counters are approximate for the interval in which a partition's leader changes, because the
+        old and the new leader report at different moments.
       tags: [monitoring]
       x-permission: [read, metrics]
       parameters:
@@ -654,6 +988,10 @@ paths:
     get:
       operationId: getHistory
       summary: Show the last hour's depths and totals
+      description: |
+        A node takes a sample every 10 s, and keeps one a minute after five minutes. The samples are in memory,
+        so a restart loses them. Only the first 2,048 topics and channels have samples of their own; a node with
+        more samples once a minute.
       tags: [monitoring]
       x-permission: [read, metrics]
       parameters:
@@ -668,6 +1006,9 @@ paths:
     get:
       operationId: getMetrics
       summary: Show the metrics
+      description: |
+        In an alert rule, take the maximum of `pestle_group_state` over all nodes, because a follower that hears
+        from its leader reports 0.
       tags: [monitoring]
       x-permission: [metrics]
       responses:
@@ -760,6 +1101,8 @@ paths:
     post:
       operationId: upgradeCluster
       summary: Start to raise the feature level
+      description: |
+        The upgrade is complete when `level` in `GET /cluster` has risen.
       tags: [cluster]
       x-permission: [admin]
       responses:
@@ -832,6 +1175,8 @@ paths:
     get:
       operationId: getOption
       summary: Show a setting of this node
+      description: |
+        The value has nsqd's form: a duration is in nanoseconds, and `log_level` is 1 (debug) to 5 (fatal).
       tags: [node]
       x-permission: [admin]
       parameters:
@@ -842,6 +1187,10 @@ paths:
     put:
       operationId: setOption
       summary: Change log_level or nsqlookupd_tcp_addresses until the node restarts
+      description: |
+        The body is the level's name, or a JSON list of addresses. An unknown key, or one that cannot be
+        changed, gives 400 `INVALID_OPTION`. A bad value gives 400 `INVALID_VALUE`, and an empty body or one
+        above 64 KiB gives 413.
       tags: [node]
       x-permission: [admin]
       parameters:

@@ -1,15 +1,3 @@
-// Package adminui serves the admin UI: its static files, a merged view of all nodes, and the
-// actions. A broker node serves it under /admin/, and "pestle admin" serves it on its own.
-//
-// The package knows the brokers only through their HTTP API, and sends every request with the
-// visitor's credentials, so the brokers' access list and audit log apply. It keeps no figures
-// between requests.
-//
-//	ui := adminui.New(adminui.Config{
-//		Brokers: []string{"127.0.0.1:4151"},
-//		Client:  direct.Client(0),
-//	})
-//	err := http.ListenAndServe("127.0.0.1:4171", ui)
 package adminui
 
 import (

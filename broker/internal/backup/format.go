@@ -1,5 +1,3 @@
-// Package backup takes, verifies and restores backups of a broker. docs/internals/formats.md
-// describes the file format and why a backup is complete.
 package backup
 
 import (

@@ -1,16 +1,3 @@
-// Package lookupd implements NSQ's discovery protocol: the JSON that clients read, the client
-// with which a broker registers (Registrar), and a replacement for nsqlookupd (Daemon). It
-// knows nothing about the broker's state, and keeps nothing on disk.
-//
-// A broker connects over TCP, sends the four bytes "  V1", and then these commands:
-//
-//	IDENTIFY\n, size, JSON         once; the JSON is a Producer
-//	REGISTER topic [channel]\n
-//	UNREGISTER topic [channel]\n
-//	PING\n
-//
-// Each response is a size and that many bytes: JSON for IDENTIFY, otherwise OK or an error
-// that starts with E_. Sizes have four bytes and are big-endian.
 package lookupd
 
 import (

@@ -1,22 +1,3 @@
-// Package nsqdir reads the data directory of a stopped nsqd. It never changes the directory.
-//
-//	dir, err := nsqdir.Open("/var/lib/nsqd")
-//	defer dir.Close()
-//	for _, topic := range dir.Topics {
-//		problems, err := topic.Read(false, func(r nsqdir.Record) error { ... })
-//	}
-//
-// nsqd.dat lists the topics and channels in JSON. Each has a disk queue, named TOPIC or
-// TOPIC:CHANNEL, which consists of NAME.diskqueue.meta.dat and the numbered data files
-// NAME.diskqueue.NNNNNN.dat. The first is text: the depth, "file,offset" of the read position
-// and the same of the write position, on three lines. A data file is a sequence of records
-// with big-endian numbers and no checksum:
-//
-//	4 bytes    size of the rest
-//	8 bytes    timestamp, in ns since the Unix epoch
-//	2 bytes    attempts
-//	16 bytes   ID, in hexadecimal digits
-//	the rest   body
 package nsqdir
 
 import (

@@ -1,12 +1,3 @@
-// Package nsqtool implements the commands tail, pub, to-file and stat. They work with Pestle
-// and with nsqd.
-//
-//	c := nsqtool.Consumer{Client: client, Source: source, Topics: []string{"orders"}, Channel: "audit", MaxInFlight: 200}
-//	count, err := c.Run(ctx, &nsqtool.Printer{Out: os.Stdout})
-//
-// It takes go-nsq's options, and uses the connection of the client library. The library's Consume
-// and Publish do not fit: the tools subscribe at every broker that a directory lists, stop after
-// an exact number of messages, and publish atomic batches.
 package nsqtool
 
 import (

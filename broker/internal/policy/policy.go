@@ -1,8 +1,3 @@
-// Package policy defines a channel's policy: how often and when a failed message is retried,
-// and where it goes afterwards. Users write a policy as JSON, and the replicated state holds
-// it in a compact binary form. The table in keys.go describes each key.
-//
-//det:ring0
 package policy
 
 import (

@@ -1,7 +1,3 @@
-// Package datadir manages a broker's data directory. FS abstracts the file system, so that
-// tests and fault injection can replace it. Disk executes the core's effects on journal
-// files. Check and Migrate prepare a directory that another release wrote. Salvage reads what it can from a journal that is too damaged to start a broker
-// from.
 package datadir
 
 import (

@@ -4,7 +4,7 @@
         await client.publish("orders", body, key="customer-7", idempotency_key=order_id)
         await client.channel("orders", "billing").consume(bill, concurrency=8)
 
-All durations are in seconds. The guide is docs/broker/python-client.md.
+All durations are in seconds. The guide is client/python/README.md.
 """
 
 from . import sync

@@ -1,4 +1,4 @@
-"""The rules for a node that refuses publishes because it is busy; see docs/broker/client-contract.md."""
+"""The rules for a node that refuses publishes because it is busy; see client/doc.go."""
 
 import math
 import time

@@ -1,4 +1,4 @@
-"""The state machine of a delivery; see docs/broker/client-contract.md."""
+"""The state machine of a delivery; see client/doc.go."""
 
 import asyncio
 import weakref

@@ -1,4 +1,4 @@
-"""The state machine of a publish; see docs/broker/client-contract.md."""
+"""The state machine of a publish; see client/doc.go."""
 
 import asyncio
 import contextlib

@@ -1,4 +1,4 @@
-"""Checks docs/broker/client-contract.md with drawn handlers, callers, faults and shutdowns.
+"""Checks the contract in client/doc.go with drawn handlers, callers, faults and shutdowns.
 
 SEED sets the first seed, and SEEDS their number. A seed does not decide how threads are scheduled.
 The test also runs with the library of release 0.4.0, which breaks many of the rules.

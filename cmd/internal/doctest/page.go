@@ -47,10 +47,10 @@ func (b Block) IsShell() bool {
 	return b.Language == "sh" || b.Language == "bash" || b.Language == "shell"
 }
 
-// Pages reads the Markdown files at the top of the source tree and below docs/.
+// Pages reads the Markdown files at the top of the source tree, below docs/ and of the Python client.
 func Pages(root string) ([]Page, error) {
 	var pages []Page
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "client/python/*.md"} {
 		files, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil {
 			return nil, err

@@ -33,7 +33,7 @@ func discoveryFlags(n systems.Node, at systems.Site) []string {
 	return flags
 }
 
-// Directories implements systems.Discoverable. The limits are those of docs/broker/nsq-compatibility.md.
+// Directories implements systems.Discoverable. The limits are those of broker/internal/lookupd/doc.go.
 func (s System) Directories(discovery string, nodes []systems.Node) (list []systems.Directory) {
 	const join, reach = 5 * time.Second, 5 * time.Second
 	if discovery == target.LookupdDiscovery {

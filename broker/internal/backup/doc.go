@@ -1,0 +1,91 @@
+// Package backup takes, verifies and restores backups of a broker. docs/internals/formats.md
+// describes the file format and why a backup is complete.
+//
+// # What a backup has
+//
+// A backup has every message that was acknowledged before the backup began and that some channel
+// has not finished when it ends. It also keeps:
+//
+//   - the topics with their partitions and recent idempotency keys, the channels, and whether each
+//     is paused;
+//   - the messages' IDs, timestamps, keys, headers and attempt counts, and which channels have
+//     finished them;
+//   - the topics' retention limits, and the finished messages that they retain for a replay;
+//   - the due times of deferred and requeued messages. The time until the restore counts toward
+//     their delay, as downtime does;
+//   - policies, failure counts and running redrives. A message that becomes a dead letter or is
+//     redriven while the backup runs is restored where it was at the start.
+//
+// It does not have:
+//
+//   - messages that were published after it began, except for a few at its start;
+//   - ephemeral channels, the messages that only they need, and ephemeral topics whose channels
+//     are all ephemeral;
+//   - topics, channels and messages that were deleted or emptied while it ran;
+//   - the cluster's members, and the brokers' flags.
+//
+// A message that was in flight is delivered again after a restore. One that was finished while the
+// backup ran may or may not be. This matters if a consumer publishes a result and then finishes
+// its input: the backup may have neither message. For a copy of one instant, pause such channels
+// until the backup is done.
+//
+// # When a backup fails
+//
+// A failed backup leaves no file. Ask another node if this one is quarantined, cannot confirm
+// within 10 s that it has a majority's data, or reports a damaged disk with MESSAGE_UNREADABLE. On
+// a single node, --allow-unreadable backs up all other messages. The damaged ones are counted in
+// the output, and are never delivered.
+//
+// Start again after the backup is truncated, which means that the node stopped or the connection
+// broke.
+//
+// # When a restore goes wrong
+//
+// The command does not read the broker's configuration file. The new cluster has as many data
+// groups as the old one, and the same cluster number.
+//
+//   - The directory is not empty, apart from lost+found, or the backup is unusable. The command
+//     says so, and changes nothing.
+//   - The restore is interrupted while it writes, or the disk is full. The file restore-incomplete
+//     stays in the directory, and no broker starts on it. Run the command again.
+//   - A node has another backup, another --cluster, or no backup. It cannot join the others, and
+//     logs peer has a different --cluster. Empty its directory and restore the right backup. Four
+//     of five nodes that agree start without the fifth, so check the number of messages before you
+//     let clients in.
+//   - A node of the old cluster reaches a restored node. They ignore each other. If the restored
+//     node has taken over the old node's ID and address, it may go into quarantine. Stop the old
+//     cluster, empty the new directories and restore them.
+//   - One node of a running restored cluster is restored again. It goes into quarantine. Replace
+//     it.
+//
+// New messages get IDs after those of all messages that were published before the backup began.
+// The IDs that the old cluster gave out after that are used again, so consumers that remember
+// message IDs must forget the ones from that time.
+//
+// # A backup from a survivor's directory
+//
+// The backup has the usual contents, as far as they had reached the survivor. The directory may be
+// read-only. Keep it until the new cluster works.
+//
+//   - The end of the survivor's log is included, although the node may not have known that it was
+//     committed. A request whose outcome was unknown may therefore have taken effect.
+//   - What only the lost nodes had is gone. A survivor can be behind in one group and current in
+//     the others, so the command prints each data group's topics and the time from which producers
+//     must send again. Messages that were finished in that time are delivered again, and the IDs
+//     of lost messages are used again.
+//   - If several nodes survive, repeat --data-path to get the most recent log of each group.
+//   - If the journal is damaged, --allow-unreadable skips damaged message bodies. If the command
+//     cannot open the journal at all, use salvage.
+//
+// # Cost and limits
+//
+//   - The memory that a backup or restore needs does not depend on the number of waiting messages.
+//     It does grow with the number of topics and channels, of requeued messages, and of gaps
+//     between finished messages. Messages that die or are redriven meanwhile stay in memory until
+//     they are copied, up to a limit.
+//   - Every backup is a full one, and a restore takes all of its topics.
+//   - A restore reads the file twice. A backup that arrives through a pipe is first copied to
+//     $TMPDIR.
+//   - The node abandons a backup if the client reads nothing for 5 minutes. The command gives up
+//     if the node sends nothing for 2 minutes.
+package backup
