@@ -25,4 +25,58 @@
 //	removed, err := engine.Sweep(ctx) // leftovers of dead runs
 //	host := compose.New(compose.Options{Program: path})
 //	outcome, err := driver.Run(ctx, driver.Options{Host: host, Plan: plan})
+//
+// # Containers
+//
+// Each run has its own IPv4 bridge network. A process with an address of its own has an agent
+// (pestle agent), whose container owns the network namespace and has NET_ADMIN and NET_RAW. The
+// harness talks to it over Docker's attach stream, and reads the histories, logs and data from
+// volumes.
+//
+// The engine needs about 0.3 CPU-seconds to start a container, so each process gets only what the
+// faults of its plan need (compose/internal/placement). A supervisor (compose/internal/supervisor)
+// starts and kills Pestle's own programs in a container that keeps running.
+//
+//   - A producer or consumer whose traffic no fault hits: Under the harness. If the harness is on
+//     this machine, these clients share one supervisor's container. Containers: 0.
+//   - Any other producer or consumer, and Pestle's own broker: Under a supervisor, in the
+//     container of its agent. Containers: 1.
+//   - Another broker, a process that gets cpu-slow, out-of-memory or command, and every process in
+//     the test of a service: As the first process of its own container, in the network namespace
+//     of its agent. Containers: 2.
+//
+// Pestle's containers use one image, which holds only Pestle's binary without its symbols and, if
+// that is dynamically linked, its C library (compose/internal/relocate). A campaign imports that
+// image once for all its runs. pestle down lists it as a run of its own, whose name starts with
+// campaign-.
+//
+//   - The harness runs in a container (compose.Launch), where it shares the clock, the networks
+//     and a volume with the others. Its calls to the engine travel over its standard streams, and
+//     the command that started it copies the run directory out and checks the history. Only for a
+//     broker that is installed on this machine does the harness stay outside.
+//   - A Compose project is resolved, built and created by the Compose command, from a model that
+//     compose/internal/stack has rewritten. The harness starts the containers and runs their
+//     health checks itself.
+//   - The disks of other brokers are those of the process world (inject.Volume), served by one
+//     privileged container, the holder (compose/internal/holder). The engine mounts each as a
+//     volume, by its loop device. The FUSE file system has the type fuseblk, and a loop device
+//     without data. A second mount of that device gets the same file system, so no mount has to
+//     propagate out of the holder, and a killed holder leaves none behind. On FUSE, a broker is
+//     killed first and loses power after its exit, because a process that waits for FUSE cannot be
+//     frozen.
+//   - Network faults use nftables and NFQUEUE (package agent). Delays and losses are drawn from
+//     the plan's seed, with a fixed number of draws for each packet.
+//   - Disk and clock faults of Pestle's own broker go through layers inside the broker of the
+//     hidden command pestle chaos-broker (faults/disk, faults/clock). A power loss silences the
+//     pod, rolls the files back, and then kills the broker.
+//   - Evidence is sampled while a fault is active. The agents count packets for each link, the
+//     control port reports the effects of disk and clock faults, and the engine reports how long a
+//     process was throttled. A broker logs a fault's effect before it can crash from it.
+//   - Other systems run as they are installed on the local machine. Their containers see its
+//     programs and libraries, and can write only to the run directory.
+//
+// pestle chaos-broker opens its control port only with --chaos-address. pestle broker has no such
+// flag, and pestled does not contain the code. A run without a disk, clock or power fault starts
+// the ordinary pestle broker. The port listens only on loopback, where the agent relays the
+// harness's HTTP requests to it.
 package compose

@@ -1,28 +1,3 @@
-// Package faults defines the faults that Pestle injects: their kinds and parameters, the
-// scheduler that decides when each is due, and the journal that records the outcomes.
-//
-// The scheduler keeps faults out of quiet windows and off targets that already have an
-// active fault. The package does no I/O and reads no clock. A world injects the faults and
-// reports back:
-//
-//	s := faults.New(plan.Faults, plan.Phases.Quiet, plan.Phases.Chaos)
-//	for now := range ticks { // time in ns since the start of the chaos phase
-//		if s.Seeks(now) { // a fault on a selector is due
-//			s.Lead(world.Cluster()) // supply the current leaders
-//		}
-//		for _, f := range s.Due(now) { // selectors are resolved to processes
-//			// The world later calls s.Effective when f takes effect
-//			// and s.Ended when f is healed.
-//			world.Begin(f)
-//		}
-//	}
-//	for _, e := range s.Entries() {
-//		line = faults.AppendEntry(line[:0], e)
-//	}
-//
-// The journal, faults.ndjson, has one JSON object per line. See Entry for the format.
-//
-//det:ring0
 package faults
 
 // Kind identifies a type of fault. Each kind is described in its own file, such as

@@ -1,26 +1,3 @@
-// Package run takes a run through its phases: boot, warm-up, chaos with its quiet windows,
-// heal, drain and shutdown. It decides when each fault of the plan starts and ends,
-// restarts processes that exit unexpectedly, has brokers replaced, and proves that the
-// drain left no messages.
-//
-// Machine is a pure state machine, shared by all worlds. A host passes it events and
-// executes its effects: the simulation in virtual time, package run/driver with real
-// processes. The machine checks no properties, and it records a fault as having taken
-// effect only after the host has reported that.
-//
-//	m := run.New(run.Config{Plan: plan, Seed: plan.Seed})
-//	m.Step(now, run.Event{}, &fx) // the first step starts the run
-//	for _, e := range fx.List {
-//		host.execute(e) // results come back as events
-//	}
-//	wake(m.NextDeadline())
-//
-// Misbehaviour of the target is not an error. If a broker panics, exits, never becomes
-// ready or ignores a stop request, the machine writes a note to the history and the run
-// continues to its verdict. A run ends early only if the harness itself fails, if no majority of
-// the brokers is left, if the brokers do not serve again, or if it has made no progress for several minutes.
-//
-//det:ring0
 package run
 
 import (

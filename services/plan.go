@@ -1,15 +1,3 @@
-// Package services is the test of a user's service. This package has its part of a scenario and of a
-// plan: the keys application and standard, their types and their rules. The packages below it run the test,
-// check it and report it; docs/internals/service.md explains them. None of them imports the plan, the run,
-// the checker, the reports or a system. Each of those fills in what a service may know of it.
-//
-//	plan := services.Plan{Application: services.Read(values), Target: target, Workload: workload}
-//	plan, err := plan.Complete(values, root, dir)
-//	err = plan.Check(file)
-//	plan = plan.Expand(file)
-//	if plan.Demands().OwnInputs {
-//		// Pestle's producers do not publish to the broker.
-//	}
 package services
 
 import (

@@ -61,7 +61,8 @@
 // and its peer port is neither on loopback nor protected by TLS in the mode require.
 //
 // A node compares its flags with its data directory. If they contradict it, the node changes
-// nothing, prints the command that does what you probably meant, and exits with code 2.
+// nothing, prints the command that does what you probably meant, and exits with code 2. These are
+// the contradictions:
 //
 //   - --node-id: It is not the ID of the directory.
 //   - --cluster-number: It is not 0, and differs from the cluster's number.

@@ -35,4 +35,32 @@
 //
 // This package makes no decisions about messages, and never touches files in the data
 // directory that are not the broker's own.
+//
+// # The cost of a publish
+//
+// On Linux, one node needs four system calls for a batch from one plain TCP connection: a read, a
+// write to the journal, a sync and a write to the socket. Each further connection adds a read and
+// a write. A few calls to epoll come on top. The event loop makes all these calls itself, and also
+// decrypts uncompressed connections (broker/internal/poll). It hands the sync to another goroutine
+// if the batch exceeds 32 KiB or if recent syncs took over 2 ms, so that a slow disk does not
+// delay deliveries. Handing over small syncs too would slow waiting producers down.
+//
+// An idle connection has no goroutine and no read buffer, because the garbage collector scans
+// every stack in each cycle. With access control it has one goroutine, and with compression
+// another. The buffers for large commands, entries and items between nodes are reused
+// (broker/internal/spare), so a node makes about one copy of a large message as garbage: the one
+// in its log.
+//
+// Waiting producers are bound by the kernel's work for each response. Pipelined ones are bound by
+// the core. To see where the time goes, run perf record -g during pestle bench broker.
+//
+// To use more cores, a node would need several threads for its sockets, or a loop and a journal
+// for each data group. To gain from more nodes, each group would have to be placed on only three
+// of them. Direct I/O, delayed TCP acknowledgements between nodes and earlier flushes are not
+// used, because they gain little.
+//
+// # Adding a route
+//
+// A route declares its permission in http.go, and its query parameters in parameters.go. Describe
+// it in docs/broker/openapi.yaml, and list it in docs/broker/protocol.md.
 package server

@@ -17,7 +17,7 @@
 // replicated clock, which never goes backwards.
 //
 // Checkpoint encodes a whole state except for its messages. LoadGroup and LoadMetadata
-// decode it. docs/internals/formats.md has the encodings.
+// decode it.
 //
 // # How entries are applied from feature level 2 on
 //
@@ -46,6 +46,180 @@
 //     log is never needed later, which recovery, snapshots and backups rely on.
 //   - A seek repositions a channel and raises its epoch. Entries of an older epoch have no
 //     effect.
+//
+// # Encodings
+//
+// The first byte of a payload is its version: 3 at feature level 1, 5 at level 2, 6 at level 3 and
+// 7 at level 4. Levels 1, 2 and 3 have exactly the formats of the releases 0.2.0, 0.3.0 and 0.4.0.
+// The fields of level 1 are described at each type. docs/internals/formats.md says how a cluster
+// moves to a new level.
+//
+// # Level 2
+//
+// Numbers are uvarints unless a size is given. Strings and byte slices have a length prefix.
+// Brackets mark a field that a flag announces.
+//
+//	publish (kind 8)      5 · log time, 8 bytes · partition · run…
+//	  run                 flags · [delay] · [producer · epoch · first sequence number] · [channel] · count · message…
+//	  message             length · checksum, 4 bytes · stored bytes
+//	ledger (kind 9)       5 · the level 1 fields · epoch · failures · expired ranges
+//	  failures            count · (gap to the offset · failures · time of the first)…
+//	topic create (kind 2) 5 · name · count · the data group of each partition…
+//	level (kind 13)       5 · level, 1 byte
+//	setting (kind 14)     5 · partition · channel · name · value · revision
+//	dead letter (kind 15) 5 · log time, 8 bytes · partition · channel · epoch · offset · the message's timestamp · target partition · message
+//	seek (kind 16)        5 · partition · channel · epoch · offset
+//	membership (kind 17)  5 · verb (add, remove or move), 1 byte · node · address
+//	tombstone (kind 18)   5 · first partition · last partition · channel, or 0
+//	dead topic (kind 20)  5 · partition · channel
+//	redrive (kind 21)     5 · log time, 8 bytes · partition · offset · the dead letter's timestamp · target partition · channel · count · (removed header's name · value)… · message
+//	trim (kind 25)        5 · partition · retention · retain from · timestamp of the last trimmed message · keep from
+//	removal (kind 26)     5 · partition · offset
+//	identity (kind 36)    5 · level, 1 byte · the level 1 fields
+//	checkpoint            5 · (tag · length · records)… · 0 · the level 1 fields
+//
+// The sections of a checkpoint have these tags:
+//
+//   - 1, in all groups: the level, 1 byte.
+//   - 2, in all groups: settings: partition · channel · name · value · revision.
+//   - 3, in metadata: further partitions of topics: the topic's first partition · partition ·
+//     group.
+//   - 4, in data groups: channels: partition · channel · epoch · expired count · dead letter count
+//     · redriven count · count of messages redriven for other channels · failures.
+//   - 5, in data groups: producers: partition · producer · epoch · first sequence number · count ·
+//     offset · log time.
+//   - 6, in data groups: tombstones: first partition · last partition · channel.
+//   - 8, in metadata: partitions that were added to a topic later: as for tag 3.
+//   - 12, in data groups: history: partition · retention · retain from · timestamp of the last
+//     trimmed message · count expired without a channel · ranges that are not kept · count ·
+//     (channel · removed count)….
+//
+// sections.go has the rules for tags. A data group writes this form once it has applied a level 2
+// entry.
+//
+// The metadata setting "owners" of an ordered channel has 16 bytes for each partition: the node
+// and the connection. An idempotency key is a producer that sends only sequence number 0, and
+// whose name is the first 16 bytes of the key's SHA-256.
+//
+// # Settings
+//
+// One metadata entry changes a setting of a topic or channel and gives it the next revision. The
+// leader of each data group then copies it to its partitions: when it applies that entry, when a
+// partition or channel opens, and when it becomes the leader. A data group ignores a copy that is
+// not newer than its own. Delivery reads only the copies.
+//
+//	policy            flags (honor the requeue delay, ordered) · maximum attempts · backoff · multiplier · maximum backoff · jitter ·
+//	                  maximum reported attempts · maximum retrying · pause threshold · pause window · dead-letter topic
+//	retention         maximum age · maximum bytes · keep unfinished · time to live · maximum length · drop oldest
+//	redrive           rate · dead-letter topic
+//	redrive.progress  revision of the redrive · dead-letter partition · end offset · redriven count at the start · done
+//
+// Durations are in nanoseconds, and the multiplier and jitter in thousandths. redrive.progress
+// exists only in data groups.
+//
+// A setting whose name is unknown or whose value does not decode is an error, never a default. A
+// leader refuses such a proposal, and verify-backup and restore refuse such a backup. A node that
+// finds one in its journal refuses to start. If it finds one in a committed entry or a peer's
+// snapshot, it exits and names the setting, but is not quarantined.
+//
+// # Stored messages
+//
+// A message that has only a body is stored as that body, at all levels. Any other message is
+// stored in an envelope:
+//
+//	0xF5 · flags · [key] · [count · (header name · value)…] · [producer's time, 8 bytes] · body
+//
+// The checksum of a plain body is its CRC-32C, and that of an envelope is the bitwise complement.
+// No body that a client sends can therefore be mistaken for an envelope. Delivery, /log and the
+// byte counts in /stats use only the body (state.Open).
+//
+// # Message IDs
+//
+// A message ID is the low 20 bits of the partition's ID and 44 bits of offset. Partition IDs are
+// never reused. They have 20 bits at level 1, and 32 bits from level 2 on.
+//
+// # Level 3
+//
+//	publish (kind 8)   6 · as at level 2
+//	ledger (kind 9)    6 · as at level 2 · counts of the expired offsets
+//	redrive (kind 21)  6 · as at level 2
+//	seek (kind 16)     6 · timestamp, 8 bytes · partition · channel · epoch · offset · backwards
+//	counts             number · (cause, 1 byte · count)…
+//	section 14         (partition · channel, or 0 · counts of removed messages)…
+//	chosen redrive     rate · topic · ascending IDs, 8 bytes each; a setting's value that needs version 6
+//	access (kind 29)   6 · remove · rule
+//	access rule        certificate · name · SHA-256 of the token · expiry in seconds · grants
+//	rules (tag 24)     revision · count · access rule…; only in the metadata's checkpoint
+//	access (item 20)   0 · respond · revision of the sender's rules · whether it enforces them
+//	section 15         (partition · 0 · offsets of messages for one channel
+//	                    | partition · channel · offset reached · time of the seek · replayed offsets)…
+//	setting (kind 14)  6 · as at level 2; used for a tagged policy, `width` and `deduplication`
+//	topic create (2)   6 · name; a client has created the topic by using it
+//	grow (kind 23)     6 · partition · partition count · count · (paused channel, or 0 · revision)…
+//	publish run        as at level 2, with [partition count] before the count (flag 8)
+//	section 20         metadata: first partition · created by use · partition count · count · earlier partition count…
+//	tagged policy      0x80 0x00 · (tag · length · value)…
+//	refusal (item 14)  group · term · sequence number · incarnation, 8 bytes · cause, 1 byte · text
+//
+// Data groups. A data group follows the rules of level 3 from the first entry with version 6 in
+// its log on. The causes are numbered in broker/internal/tally.
+//
+// Partition IDs. Bits 16 to 19 of a partition ID are the cluster's number. After each metadata
+// entry, if fewer than 4,096 IDs of the current block of 65,536 are left, the counter moves on to
+// the next block with the same number.
+//
+// Policies. A policy that is set at level 3 is stored in the tagged form. One that was set earlier
+// keeps its positional form, which stays readable.
+//
+// The table in broker/internal/policy/keys.go gives each key its tag, its range and the level that
+// it needs. The other settings are still positional. One that gains a field must move to the
+// tagged form (broker/internal/keyvalue/tagged.go). That file has the rules for tags.
+//
+// Replacements. A membership entry with version 6 is the verb (4 begin, 5 complete, 6 cancel), the
+// new node, its address and the old node. In the metadata checkpoint, a member with the flag 8 is
+// followed by the ID of the node that it replaces.
+//
+// Growth. One metadata entry adds the partitions and changes the setting width. Each node then
+// holds back its publishes until all partitions are complete. An idempotent run carries the count
+// with which it was routed, and a partition skips it if the key is new and its own width is
+// higher. So a key's former partitions can no longer gain the key when a node looks for it there.
+// If one has it, the node sends the publish there with the former count, and it is skipped as a
+// duplicate.
+//
+// Deduplication. The setting deduplication is tagged: 1 is the window, 2 the number of keys, and 3
+// the partition count that divides it. A publish entry first expires the keys of its partition by
+// its own log time. On an idle partition, and before the setting changes, the leader proposes a
+// publish for channel 2³² − 1, which stores nothing. The shared limit applies by topic after a run
+// with a partition count.
+//
+// Refusals. A leader that refuses a forwarded proposal sends a cause, from which the follower
+// chooses the client's error code: 1 is a full disk, and any other number gives REFUSED. The text
+// is only for people. A node sends this form at every level. Up to level 2, a leader of 0.9.0
+// sends only the text.
+//
+// # Level 4
+//
+//	publish, ledger, redrive  7 · as at level 3
+//	seek (kind 16)            7 · as at level 3 · spared ranges
+//	trim (kind 25)            7 · as at level 2 · spared ranges · released ranges · expired ranges; only if there are any
+//	section 16                (partition · spared ranges)…
+//	channel create (kind 3)   7 · as at level 1 · start; only for a channel with a position
+//	channel open (kind 6)     7 · timestamp, 8 bytes · as at level 1 · offset · backwards; likewise
+//	start                     (partition · offset · backwards)…; a setting that only the metadata has
+//	deduplication.former      keys · log time; a setting that only data groups have
+//
+// Start positions. The node finds the offsets first, and the entry that creates the channel stores
+// them. Every open entry of that channel includes the seek, whichever node proposes it.
+//
+// Spared messages. The proposer lists the delayed messages that a seek must not skip, or that a
+// trim must retain below "retain from". Later trims release them. A seek lists at most 4,096
+// ranges, and skips nothing from the next one on.
+//
+// Expired ranges. In a partition without channels, "keep from" stops at a delayed message. A trim
+// lists the later messages that exceed a limit, and they join the ranges that are not kept.
+//
+// Former shares. When a partition's share of keys falls but max_keys does not,
+// deduplication.former keeps the old share in force for one window.
 //
 //det:ring0
 package state

@@ -69,7 +69,7 @@ func (r Record) exploredSection() string {
 	}
 	var b strings.Builder
 	b.WriteString("\n## Exhaustive search\n\n" +
-		"`pestle selftest --explore BOUND --only BUG` runs all scenes of the [exhaustive search](../internals/exhaustive-search.md#planted-bugs) with all kinds of deviation. That page says how these bugs were chosen.\n\n" +
+		"`pestle selftest --explore BOUND --only BUG` runs all scenes of the [exhaustive search](../internals/simulator.md#what-the-search-covers) with all kinds of deviation. That page says how these bugs were chosen.\n\n" +
 		"| bug | bound | found by | schedule | CPU time |\n|---|---|---|---|---|\n")
 	for _, x := range r.Explored {
 		result := "**missed** |"

@@ -52,7 +52,7 @@ checked with the simulator's invariants and the reference model.
 Without a SCENE it searches all of them. Bound 1 takes seconds of CPU time for a
 scene, and each further one several hundred times more. The search stops at the first
 failure, which has the fewest deviations, and saves it with a page that draws it.
-See docs/internals/exhaustive-search.md.
+See docs/internals/simulator.md.
 
 Exit codes: 0 the search is complete and found nothing, 1 violation, 2 harness
 error, 3 --budget or an interrupt ended the search early, 64 usage error.`,

@@ -15,6 +15,17 @@
 //
 // A thread has only one tracer. A launcher that is itself on a clock therefore asks its own
 // tracer to report the service's calls, and then becomes the service.
+//
+// # Failed calls
+//
+// The tracer needs no proxy and no privilege. It copies the descriptor of the service's socket
+// with pidfd_getfd, and disconnects it for a reset. For a silence or an answer of HTTP, it stops
+// the service's threads and connects the same socket to one of its own, so the service sees no
+// reset and its epoll sets stay valid. For a late reply, a full disk and a refused connection, it
+// completes the system call in the kernel's place. TCP's timers run in real time, so the tracer
+// reads the socket's options and ends a silence itself. Data that arrives within a second of a
+// silenced request's first bytes counts as acknowledged. Later data starts TCP's retransmission
+// limit, even if a stalled machine delayed it.
 package tracer
 
 // Options describes one start of a program.

@@ -6,6 +6,21 @@
 //	trial, err := filepoint.ParseTrial("file-error sync-dir appendonlydir compact-6 2")
 //	fmt.Println(trial.Describe()) // a failed sync of appendonlydir in a compaction
 //
+// A new system gets its points without any code. To add something else:
+//
+//   - A system call: Map it to an operation in faults/tracer/files_linux.go.
+//   - An operation: Add an Op to internal/filepoint/point.go, and map its system calls.
+//     Fault.Suits says which faults it gets.
+//   - A fault at a point: Add a Fault to the same file, with the name of a kind in faults/. Carry
+//     it out in run/internal/sweep/fileops.
+//   - A step of the workload: Add it to internal/filepoint/script.go, and carry it out in
+//     run/internal/sweep.
+//   - A system's updates, compactions and deletions: Implement systems.Maintainer.
+//
+// A trial's name contains its operation and its step, so do not rename either: files.only, stored
+// plans and the known bugs use those names. Describe the addition in
+// docs/reference/file-sweeps.md.
+//
 //det:ring0
 package filepoint
 

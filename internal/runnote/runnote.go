@@ -9,6 +9,11 @@
 //	}
 //
 // Durations are in ns.
+//
+// To add a note, name it in package history. If its line needs Size, Defer or Held, give it a type
+// here, or in package appnote if it is about a service. Write and read it only through that type.
+// TestStaticOnlyTypedNotesBorrowFields in package history lists the functions that may use those
+// fields.
 package runnote
 
 // Note is one of the types of this package that can be written.

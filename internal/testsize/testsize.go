@@ -5,6 +5,15 @@
 //	PESTLE_TEST_LARGE=1 go test …        also the tests that call Large, and the large sizes of Pick
 //	PESTLE_TEST_FULL=1 go test …         also the tests that call Full, and the full sizes of Choose
 //	PESTLE_TEST_INTEGRATION=1 go test …  also the tests that call Integration
+//
+// A test that takes over a second calls Slow. One that needs several CPU-seconds takes fewer seeds
+// or cases from Pick, or else calls Large. A search takes its nightly size from Choose. A test
+// that cannot be made small, or needs Chromium, calls Full. One that starts containers or a
+// third-party broker calls Integration.
+//
+// A test that must know a server's port before the server starts calls testport.Address, because a
+// port found by listening on port 0 can be taken as soon as it is released. Property tests draw
+// new cases each time, unless RAPID_SEED is set, as it is in .ci/run.
 package testsize
 
 import (

@@ -6,6 +6,8 @@
 //	}
 //
 // A new world needs a row in this package's table, and a host in campaign/worlds.go.
+//
+// A world with real processes implements driver.Host.
 package worlds
 
 import "slices"

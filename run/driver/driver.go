@@ -6,6 +6,18 @@
 // passes events to the caller's sink in merged order. Package app owns the service under test.
 //
 //	outcome, err := driver.Run(ctx, driver.Options{Plan: plan, Dir: dir, Host: host, Sink: check.Observe})
+//
+// Idle processes write ticks, so that the merge of the streams never has to wait for them.
+//
+// The target is not blamed for an overloaded machine. The driver measures once a second how long
+// each broker waited for a CPU (run/driver/starvation.go), and the checker extends deadlines by
+// that time. A broker that spins or hangs is not starved. A broker on the FUSE disk also waits for
+// the process that serves that disk, which is Pestle itself or the holder of the disks. Each of
+// its file operations therefore counts that process's average wait for a CPU.
+//
+// A violation takes precedence. A violation that the history proves is reported even if the
+// harness fails later. The exception is a client program that breaks its protocol, because the
+// history then cannot be trusted.
 package driver
 
 import (

@@ -1,19 +1,3 @@
-// Package generator is the workload for the broker's whole API. It draws topics, channels,
-// settings, consumers and requests, either independently or around themes, so that every feature
-// meets every other one. Its topics are called side topics, because they run beside the main workload.
-//
-// The clients use any broker, and keep going during faults. They check only the syntax of what
-// they receive. Everything else goes into the history as the records of package history/queue,
-// for the checker's reference model. The simulator and the driver of real processes each provide
-// a World. The generator also runs the simulator's tenants, which have checks instead of records.
-//
-//	g := generator.NewRounds(generator.ConfigOf(plan, kinds), world)
-//	g.Start()
-//	g.Received(conn, data) // and likewise Connected and Closed
-//	g.Stop(deadline)       // works off the backlog and lists what is left
-//	done := g.Done()
-//
-//det:ring0
 package generator
 
 import (

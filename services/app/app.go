@@ -1,17 +1,3 @@
-// Package app owns the service under test in a run with real processes. It prepares and starts the
-// service's instances, waits until they are ready, tells the producers how to send inputs, and
-// records the service's effects, logs and steps in the history. It reaches local processes and
-// containers through a Runtime. It never decides when a fault comes, and checks no property.
-// docs/internals/service.md explains the whole test.
-//
-//	a, err := app.Open(interrupt, background, options)
-//	a.Start("application-1", 1)
-//	a.Poll()            // in each cycle of the main loop
-//	a.Observe(event)    // for each line of the history
-//	a.Instruct(command) // for each command of package trials
-//	a.AwaitEffects()    // after the last input
-//	a.Finish()
-//	err = a.Close()
 package app
 
 import (

@@ -1,17 +1,3 @@
-// Package trials injects faults into an application according to what it does, not by the clock.
-// A trial is one fault together with the inputs that meet it. It is closed before the next one begins.
-// The package runs the trials of "faults: standard". With a list of faults, it delays those on the
-// application until their targets work. It also starts the application, and waits for its effects.
-//
-// It learns everything from the history, acts through a World, and judges nothing: its notes
-// are the checker's evidence.
-//
-//	t := trials.NewTest(plan, nil, machine)
-//	stages := t.Stages(cold) // the machine puts them into its timetable
-//	t.Observe(&event)        // for each line of the history
-//	t.Advance()              // after each event, and at the times that were passed to World.Reached
-//
-//det:ring0
 package trials
 
 import (

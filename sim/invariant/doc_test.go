@@ -12,12 +12,16 @@ func TestStaticPackageCommentListsEveryInvariant(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	comment, err := os.ReadFile("doc.go")
+	if err != nil {
+		t.Fatal(err)
+	}
 	names := regexp.MustCompile(`(?m)^\t[A-Z]\w+ += "([a-z-]+)"$`).FindAllStringSubmatch(string(source), -1)
 	if len(names) == 0 {
 		t.Fatal("found no invariant names in invariant.go")
 	}
 	for _, name := range names {
-		if !strings.Contains(string(source), "\n//\t"+name[1]+" ") {
+		if !strings.Contains(string(comment), "\n//\t"+name[1]+" ") {
 			t.Errorf("the table in the package comment lacks the invariant %s", name[1])
 		}
 	}

@@ -1,5 +1,4 @@
-// Package backup takes, verifies and restores backups of a broker. docs/internals/formats.md
-// describes the file format and why a backup is complete.
+// Package backup takes, verifies and restores backups of a broker.
 //
 // # What a backup has
 //
@@ -88,4 +87,63 @@
 //     $TMPDIR.
 //   - The node abandons a backup if the client reads nothing for 5 minutes. The command gives up
 //     if the node sends nothing for 2 minutes.
+//
+// # How a backup is taken
+//
+// The node that is asked takes these steps:
+//
+//  1. For each group, it commits a "barrier", an entry that has no effect, and waits until it has
+//     applied that entry itself. It then has everything that the group had committed before. A
+//     node that is cut off cannot complete this step.
+//  2. After each barrier, it takes a checkpoint of the group: its channels, what they have
+//     finished, and where each topic ends.
+//  3. It reads the unfinished messages from its journal, at most 256 KiB or 2,048 messages at a
+//     time, and only as fast as the client receives them. It keeps no files from being compacted
+//     or recycled. A message that every channel has finished meanwhile is left out, and the
+//     restore marks it as finished.
+//  4. After a last barrier, it takes a checkpoint of the metadata. The restore completes the
+//     creations and deletions that happened between the checkpoints.
+//
+// A backup from a directory replays the journal, and takes the same steps without the barriers. If
+// the metadata is behind a data group, it adopts the topics, channels and settings that the group
+// has.
+//
+// A leader change only delays a barrier. The restore writes a journal in which every founder has
+// the same state. The new cluster's ID is a hash of the backup, the feature level and the
+// --cluster list.
+//
+// # The backup file
+//
+// Numbers are little-endian. A file is a header followed by records.
+//
+//	header, 16 bytes
+//	 0  8  magic "PSTLBKUP"
+//	 8  4  format version, 1
+//	12  4  CRC-32C of bytes 0..11
+//
+//	record
+//	 0  4  kind
+//	 4  4  data group, or 0
+//	 8  4  length of the payload, at most 1 GiB
+//	12  4  CRC-32C of the payload
+//	16  4  CRC-32C of bytes 0..15 and the record's offset in the file (8 bytes)
+//	20     payload
+//
+// The kinds of record are:
+//
+//   - 1, origin (one): An Origin as JSON. Readers ignore unknown keys.
+//   - 2, group (one for each data group): The wall time and the group's log time, 8 bytes each in
+//     ns, and its checkpoint (state.Group.Checkpoint).
+//   - 3, messages (any): A version byte and the partition. Then, for each message: the gap from
+//     the previous offset, the timestamp, the due time or 0, the size, the CRC-32C (4 bytes) and
+//     the stored bytes. The other numbers are varints.
+//   - 4, metadata (one): The checkpoint of the metadata (state.Metadata.Checkpoint).
+//   - 5, trailer (one): The SHA-256 of all earlier bytes, which is also the backup's ID. Nothing
+//     follows it.
+//   - 6, failure (none in a valid backup): The reason why the node gave up, in place of the
+//     remaining records.
+//
+// Checkpoints and stored bytes have the same encoding as in the journal, with their own version
+// byte. Settings, message keys and headers therefore need no new backup format. A reader refuses a
+// version, record kind or feature level that it does not know.
 package backup

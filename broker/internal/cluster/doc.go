@@ -7,5 +7,26 @@
 //	p.Flush(begun, fx) // one frame for each node, at the end of a step
 //	from, items := p.Receive(data, fx)
 //
+// # Identity
+//
+//   - Bootstrap. A new node takes part in Raft only after more than half of the other nodes in its
+//     --cluster list have recorded it, so a second instance of an ID always meets a node that
+//     knows the first. A joining node needs more than half of the current voters instead.
+//   - Cluster ID. A node drops frames with another cluster's ID, unless it has already recorded
+//     the sender's instance. The ID is derived from the founders' --cluster list, or is random for
+//     a single node. Frames without an ID from unknown nodes are dropped too. The ID is no
+//     protection against an attacker.
+//   - Data groups. New nodes with different numbers of data groups do not record each other
+//     (broker/internal/cluster/introduction.go).
+//
+// # Feature levels
+//
+// Once a second, each node sends every member a Hello with its version and its client addresses
+// (level.go, advertise.go).
+//
+// Several founders of a new cluster cannot know each other's releases in advance. They start at
+// level 1, and each prepares when it is bootstrapped, unless it has heard from an older release or
+// the cluster has already started. A new single node starts at the highest level directly.
+//
 //det:ring0
 package cluster

@@ -15,5 +15,29 @@
 //	d.Run(now, fx)       // delivers messages to ready consumers
 //	d.Finish(now, &consumer, id)
 //
+// # The ledger
+//
+// A ledger entry holds:
+//
+//   - the watermark, the offset up to which the channel has delivered;
+//   - the finished messages;
+//   - attempt counts of 2 or more;
+//   - the due times of requeued messages, and of deferred publishes that have been delivered once.
+//
+// The leader proposes a ledger entry 20 ms after the first change, or after 32 changes. Each
+// channel has at most one uncommitted ledger entry.
+//
+// When a node loses leadership, it discards its delivery state, and the new leader continues from
+// the ledger. At level 1 the node also closes the connections of that group's consumers, because
+// it can no longer record their finishes. The new leader redelivers every unfinished message below
+// the watermark that no node reports as held or finished, with the attempt count raised by one. A
+// lost ledger entry causes duplicate deliveries, but never loses a message.
+//
+// An ephemeral channel exists as long as it has clients on any node. A node that has dropped its
+// clients waits two minutes for them. A replaced node no longer counts.
+//
+// If the leader cannot read a message, the channel waits while the leader fetches the body from
+// another node.
+//
 //det:ring0
 package delivery

@@ -114,5 +114,11 @@
 // messages. It delivers new messages again as soon as a failed one is finished or dead. Postponed
 // messages count too. Messages in flight can take the count above the limit.
 //
+// # Adding a key
+//
+// Add a field to policy.Policy and a row to the table in broker/internal/policy/keys.go, and
+// implement the behaviour in broker/internal/delivery. Describe the key in docs/broker/use.md,
+// and draw it in run/generator/settings.go.
+//
 //det:ring0
 package policy

@@ -20,8 +20,6 @@
 //	r.Run(now, fx)                        // lends credit and sends what is pending
 //	r.Finish(now, &sub, id)
 //
-// docs/internals/delivery.md describes the protocol and its formats.
-//
 // # What a consumer sees of a leader change
 //
 // If the leader has failed, deliveries pause until the others have elected a new one, which starts
@@ -77,6 +75,94 @@
 // A consumer whose RDY is 0 for a second gives up its partitions, so that a client's idle
 // connections do not block them. If a partition's leader cannot reach the assigned consumer for a
 // second, it chooses another.
+//
+// # Sessions
+//
+// A stream has at most 256 KiB unacknowledged, and all groups together 1 MiB, which bounds their
+// memory. A larger message is sent in pieces, and lost segments are resent (stream.go).
+//
+// An idle home with consumers sends a ping every 8 ticks. The leader closes a session that is
+// silent or acknowledges nothing for 1 s. A home that reaches no leader for 3 s disconnects the
+// group's consumers.
+//
+// When a session ends, the home regains its credit, and drops whatever still arrives. The leader
+// requeues the messages in flight in their original order. That does not count as a failure under
+// a channel policy.
+//
+// # A leader change
+//
+//  1. The new leader suspends delivery in the group.
+//  2. Each home opens a session. It reports the finishes that it has not seen in the log yet (at
+//     most 32,768 for each channel and partition), its subscriptions, and the messages that they
+//     hold. It also passes on the requeues and timeouts that happened while it had no session.
+//  3. The leader adopts each reported message that is unfinished and has not been delivered again.
+//     It skips the others, so a finish is never counted twice. It also skips a deferred message
+//     that it has not scheduled yet, which it then delivers again. The home keeps the lease of
+//     such a message anyway, so that it still counts against RDY.
+//  4. The leader resumes delivery when all active nodes have reported, or after 8 ticks.
+//
+// # Credit
+//
+// The home lends a subscription's RDY count to the leaders, which send one message for each unit
+// of this credit. In-flight therefore never exceeds RDY, whatever the leaders believe.
+//
+// The home revokes credit without waiting for a response. It tells the leader how many messages it
+// has received and starts a new round. It drops the later messages of the old round, and the
+// leader takes them back without counting an attempt. This is how a lower RDY count and CLS take
+// effect at once.
+//
+// A leader also gets an allowance of 256 KiB for each consumer, divided among the partitions. The
+// home renews it only while the connection accepts output.
+//
+// With several partitions, credit moves to where messages wait
+// (broker/internal/delivery/hunger.go):
+//
+//   - New credit is spread over the partitions, and freed credit returns to the partition that
+//     used it.
+//   - A leader that has messages and no consumer with credit tells a growing number of consumers
+//     that it is hungry.
+//   - The home serves hungry partitions in turn. If it has no free credit, it revokes half of the
+//     largest loan that is not needed.
+//   - Credit at a hungry partition is never moved to another.
+//
+// The home lends less than the RDY count in two cases, both under a policy: after timeouts
+// (broker/internal/delivery/window.go), and after a leader has announced a message that must be
+// held alone (broker/internal/relay/alone.go).
+//
+// broker/internal/relay/unused.go has the rule for drop_oldest.
+//
+// # Pulls and credit in bytes
+//
+// Both exist only at the home, so a subscription that uses either is never served directly.
+// broker/internal/relay/pull.go and bytecredit.go say how much credit the home lends for them.
+//
+// A node serves a channel's HTTP pulls from one subscription. A receipt names that node, its
+// incarnation, the delivery and the message. Another node forwards an answer in item 17 of a
+// frame, and gets the result in item 18 (broker/internal/client/answers.go).
+//
+// Leaders recognise this pool by its connection ID (broker/internal/delivery/pool.go). It has no
+// window. The home marks a timeout that other messages of the pull may have caused, and passes on
+// a late finish only with the receipt of the pool's latest delivery
+// (broker/internal/relay/late.go).
+//
+// A rejection is replicated only by the entry that moves the message, so a new leader delivers it
+// again if the move had not happened. A postponement is replicated as a due time and a failure
+// record with an unchanged count.
+//
+// broker/internal/delivery/siblings.go keeps the order over several connections.
+//
+// # Formats
+//
+// wire.go has the formats of a session's segments and records. A message record carries the stored
+// bytes and their checksum, so keys and headers pass through unchanged.
+//
+// # What the checker assumes
+//
+// A leader change closes no connection, so the harness writes a leads note to the history for each
+// election in the groups of the workload's topic. The simulator writes it at once, and a run with
+// real processes polls each node twice a second. With these notes, a redelivery may be explained
+// by an election or by a fault on the leader, on the consumer's node, on the consumer or on its
+// link. A fault on any other node explains no redelivery.
 //
 //det:ring0
 package relay

@@ -5,6 +5,15 @@
 //	bug, err := bugs.Find("ack-before-fsync")
 //	…
 //	err = bug.Build(ctx, source, "pestle-ack-before-fsync")
+//
+// # Adding a bug
+//
+// Add an entry to campaign/selftest/bugs/list.yaml that says what goes wrong and who is affected.
+// Then add a patch of the same name that changes a few lines at most; git diff broker produces the
+// right format. pestle selftest --only NAME searches for the bug.
+//
+// A patch is located by its code, not by comments or line numbers. If a patch no longer applies
+// after you change the broker, make the same mistake in the new code and keep the description.
 package bugs
 
 import (

@@ -9,7 +9,7 @@ import (
 // Rule is the cause code of a violation. The checker assigns each to a property.
 type Rule string
 
-// The rules. docs/internals/model.md says which guarantee each one checks.
+// The rules. The package comment says which guarantee each one checks.
 const (
 	Unaccounted      Rule = "message-unaccounted"
 	CountedTwice     Rule = "message-counted-twice"

@@ -185,10 +185,11 @@ func TestStaticEveryRuleIsTestedDeclaredAndDocumented(t *testing.T) {
 		if !tested[Rule(rule[1])] {
 			t.Errorf("%s has no test case", rule[1])
 		}
-		for _, page := range []string{"internals/model.md", "reference/codes.md"} {
-			if !strings.Contains(read("../../../docs/"+page), "`"+rule[1]+"`") {
-				t.Errorf("%s is not in docs/%s", rule[1], page)
-			}
+		if !regexp.MustCompile(`[( ]` + rule[1] + `[,)]`).MatchString(read("doc.go")) {
+			t.Errorf("%s is not among the guarantees in doc.go", rule[1])
+		}
+		if !strings.Contains(read("../../../docs/reference/codes.md"), "`"+rule[1]+"`") {
+			t.Errorf("%s is not in docs/reference/codes.md", rule[1])
 		}
 	}
 }

@@ -32,4 +32,10 @@
 //
 // Before you record a release that stores something new, add a run to recordedRuns, or make
 // useFeatures use it.
+//
+// To add a release, give it a row in the table of docs/upgrading.md, record it as root, and empty
+// the list of breaks. The checks need Python 3.11 or later and Docker Compose.
+//
+// Code that reads what an earlier release wrote of a run or a campaign belongs in the old_*.go
+// files of campaign/stored. A history line gets its missing fields in history.ParseLine.
 package compat

@@ -2,6 +2,16 @@
 // recommended scenario, a defect must fail the gate, or the gate must name its hazard as not tested.
 //
 // rows.go lists the brokers, ways.go the ways, and known.go the cells that are known to be wrong.
+//
+// Add a defect to rows.go, with the hazard that shows it, and give it a switch in the tiny broker,
+// a planted bug, or both.
+//
+// After a fix, repeat only its cells, as in go run ./cmd/internal/defects -pestle ./pestle -out
+// DIR 'never-syncs/*' '*/sweep'. With -resume, the command skips the cells that are right in DIR,
+// and with -write it writes the page.
+//
+// If a defect passes although the gate claims its hazard, correct the hazard's evidence or its
+// faults. known.go lists the misses that are still open, and may only shrink.
 package main
 
 import (

@@ -1,5 +1,12 @@
 // Command knowncases runs Pestle on services with a known defect, and on their fixed versions.
 // testdata/cases.yaml lists the services.
+//
+// # Adding a case
+//
+// Add a folder with app.yaml to cmd/internal/knowncases/testdata, and an entry to cases.yaml
+// there. The service reads buggy or fixed from VERSION. Its libraries come from requirements.txt,
+// package.json or go.mod. If the fix is a newer library, name that in requirements-fixed.txt or
+// fixed.mod. After a change to the standard faults, run the cases that it could affect.
 package main
 
 import (

@@ -8,6 +8,19 @@
 // longer than the broker's starts.
 //
 //	outcome, err := sweep.Run(ctx, sweep.Options{Plan: plan, Dir: dir, Host: host})
+//
+// A sweep does not use the state machine of a run. These packages share the work:
+//
+//   - faults/tracer stops the broker before each call in its data directory, and fails or shortens
+//     the call on request.
+//   - run/internal/sweep/fileops answers the tracer, and takes back unsynced writes.
+//   - internal/filepoint names points and trials, orders them, and holds the script.
+//   - run/internal/sweep runs one trial with the system's usual clients, and writes its history.
+//   - campaign/fleet turns the points of the runs without a fault into further runs.
+//
+// Only the start of the broker that has the trial's point is traced. The history has a note for
+// each operation up to the fault, so the points, the diagnosis and the verdict all come from the
+// history.
 package sweep
 
 import (

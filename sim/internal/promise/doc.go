@@ -40,5 +40,11 @@
 //     does not stall for 1.5 s while other channels are served. sim/fair_share.go also checks
 //     this from the clients' side.
 //
+// The facts come from leaders, so only the reference model checks the timeouts of relayed
+// consumers, the choice of owners, and how a request becomes an entry. Order is not checked on a
+// broker with a damaged disk. The checks give up a partition whose private messages from feature
+// level 2 could reach another channel. They are off if the brokers do not sync their journals or
+// their disks lie.
+//
 //det:ring0
 package promise

@@ -132,7 +132,7 @@ func TestSabotageIsDetected(t *testing.T) {
 }
 
 func TestStaticGuideListsEveryDeviation(t *testing.T) {
-	guide, err := os.ReadFile("../../../docs/internals/exhaustive-search.md")
+	guide, err := os.ReadFile("../../../docs/internals/simulator.md")
 	if err != nil {
 		t.Fatal(err)
 	}

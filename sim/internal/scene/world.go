@@ -1,22 +1,3 @@
-// Package scene runs a small script on a cluster of real broker cores, and lets its caller decide
-// the outcome of each event. It uses no randomness.
-//
-// Events take no time. By default the oldest pending event runs, and the clock advances when none
-// can. Before each event that an idle cluster would not have, there is a choice point at which the
-// caller may deviate. The package checks the simulator's invariants on the way, and passes what
-// the clients saw to the checker at the end.
-//
-//	w := scene.New(s, shared, nil) // crypto/rand must read from shared
-//	for w.Next() {
-//		w.Proceed() // or w.Deviate with one of w.Deviations()
-//	}
-//	w.Finish()
-//	violation := w.Violation()
-//
-// All state of an execution is reachable from its World, so package rewind can save and restore
-// it; see World.Restorable.
-//
-//det:ring0
 package scene
 
 import (

@@ -1,5 +1,14 @@
 // Package pestle runs Pestle's own broker as a system under test. It builds on the NSQ
 // adapter and adds the broker's cluster API.
+//
+// # Neighbours
+//
+// Neighbours (systems/internal/pestle/neighbours.go) are other users of Pestle's broker, which
+// write no history. They test volumes that are too large to simulate.
+//
+// After the drain, their backlog and ephemeral channels must be complete, and each broker must
+// accept a message. No broker's resident memory may have grown by more than 320 MiB plus what its
+// configured sizes allow.
 package pestle
 
 import (

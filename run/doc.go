@@ -1,0 +1,60 @@
+// Package run takes a run through its phases: boot, warm-up, chaos with its quiet windows,
+// heal, drain and shutdown. It decides when each fault of the plan starts and ends,
+// restarts processes that exit unexpectedly, has brokers replaced, and proves that the
+// drain left no messages.
+//
+// Machine is a pure state machine, shared by all worlds. A host passes it events and
+// executes its effects: the simulation in virtual time, package run/driver with real
+// processes. The machine checks no properties, and it records a fault as having taken
+// effect only after the host has reported that.
+//
+//	m := run.New(run.Config{Plan: plan, Seed: plan.Seed})
+//	m.Step(now, run.Event{}, &fx) // the first step starts the run
+//	for _, e := range fx.List {
+//		host.execute(e) // results come back as events
+//	}
+//	wake(m.NextDeadline())
+//
+// Misbehaviour of the target is not an error. If a broker panics, exits, never becomes
+// ready or ignores a stop request, the machine writes a note to the history and the run
+// continues to its verdict. A run ends early only if the harness itself fails, if no majority of
+// the brokers is left, if the brokers do not serve again, or if it has made no progress for several minutes.
+//
+// # Episodes
+//
+// scenarios/episode_space.go lists the episodes that a plan can have, episode_draw.go chooses
+// among them, and episode_steps.go writes their faults. The steps are 1 ms apart in the plan, and
+// the plan's clock stops at each (run/episodes.go). A plan with episodes can therefore be cut and
+// shrunk like any other.
+//
+// The conditions come from run/internal/brokers/messages, which follows each unfinished message.
+// It only times the faults, and the wait that settles an episode (run/settling.go). The hazards
+// and the verdict still come from the checker.
+//
+// # Operations
+//
+// An operation, such as an upgrade, is carried out by the machine itself (run/operation.go), so it
+// is the same in every world. A restart reuses the fault stop. A change to the cluster is the
+// effect Reconfigure, which the driver passes to a system that implements systems.Reconfigurable.
+// An upgrade needs a driver.Upgrader.
+//
+// An operation excuses nothing by itself. Only its stops do, and a broker may close connections
+// and refuse requests between its changing note and its added or removed note. These notes also
+// give the checker the size of the cluster.
+//
+// # The drain
+//
+// If the system reports replication progress, as Pestle's broker does, the drain ends only when
+// every broker has caught up. Each broker must answer a status poll and must have applied
+// everything that any broker had applied at the previous poll. A broker that stays behind violates
+// comes-back.
+//
+// # Every run ends
+//
+// A start, a stop, a fault and an administrative call each have a timeout. A
+// watchdog (run/watchdog.go) also ends a run that makes no progress for five minutes plus three
+// times the plan's longest fault. That run is inconclusive unless it has found a violation, and
+// its verdict names what it was waiting for. A run that has failed waits less.
+//
+//det:ring0
+package run
