@@ -3,7 +3,7 @@
 #   target              contents
 #   prebuilt            the broker and every other command, from programs that you built
 #   source              the same, compiled in a container (the default)
-#   prebuilt-workload   adds the Antithesis test template; see docs/guides/antithesis.md
+#   prebuilt-workload   adds the Antithesis test template; see docs/guides/other-tools.md
 #   source-workload
 #
 # With Go on this machine (this needs no registry):

@@ -49,12 +49,10 @@ func TestStaticTemplateFollowsThePlatformsRules(t *testing.T) {
 }
 
 func TestStaticComposeFileFollowsThePlatformsRules(t *testing.T) {
-	guide, err := os.ReadFile("../docs/guides/antithesis.md")
+	text, err := os.ReadFile("../docs/examples/antithesis/compose.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, text, _ := strings.Cut(string(guide), "```yaml\n")
-	text, _, _ = strings.Cut(text, "```")
 	var file struct {
 		Name     string
 		Networks map[string]struct{ Internal bool }
@@ -69,7 +67,7 @@ func TestStaticComposeFileFollowsThePlatformsRules(t *testing.T) {
 			DependsOn                 map[string]struct{ Condition string } `yaml:"depends_on"`
 		}
 	}
-	if err := yaml.Unmarshal([]byte(text), &file); err != nil {
+	if err := yaml.Unmarshal(text, &file); err != nil {
 		t.Fatal(err)
 	}
 	check := func(subject, rule string, holds bool) {
@@ -78,7 +76,7 @@ func TestStaticComposeFileFollowsThePlatformsRules(t *testing.T) {
 		}
 	}
 	check("the file", "name the project", file.Name != "")
-	check("the file", "take no variable from the shell", !strings.Contains(text, "$"))
+	check("the file", "take no variable from the shell", !strings.Contains(string(text), "$"))
 	for name, network := range file.Networks {
 		check(name, "not be internal", !network.Internal)
 	}

@@ -122,13 +122,12 @@ func TestStaticImagesListenOnEveryInterface(t *testing.T) {
 // template.
 func TestStaticDocumentedAntithesisImages(t *testing.T) {
 	stages, _ := dockerfileStages(t)
-	guide := readRepositoryFile(t, "docs/guides/antithesis.md")
+	guide := readRepositoryFile(t, "docs/guides/other-tools.md")
 	stageOf := map[string]string{}
 	for _, build := range regexp.MustCompile(`docker build --target (\S+) -t (\S+)`).FindAllStringSubmatch(guide, -1) {
 		stageOf[build[2]] = build[1]
 	}
-	_, block, _ := strings.Cut(guide, "```yaml\n")
-	block, _, _ = strings.Cut(block, "```")
+	block := readRepositoryFile(t, "docs/examples/antithesis/compose.yaml")
 	var file struct {
 		Services map[string]struct{ Image string }
 	}

@@ -15,7 +15,7 @@ import (
 // user's own client program.
 
 // ClientProgram is a program that makes the producers' and consumers' calls to the target.
-// docs/reference/client-protocol.md defines what it reads and writes.
+// docs/guides/extending.md defines what it reads and writes.
 type ClientProgram struct {
 	Command  []string          `json:"command"`            // The program and its arguments, with placeholders.
 	Dir      string            `json:"dir"`                // Absolute path of its working directory. The plan hash ignores it.

@@ -35,15 +35,15 @@ func kindSections() []byte {
 		fmt.Fprintf(&b, "- **Imitates:** %s.\n- **Expected behaviour:** %s.\n", k.Imitates, k.Survives)
 		switch {
 		case k.Class == faults.OfOperation:
-			b.WriteString("- **Fault model:** it is an [operation](fault-model.md#operations).\n")
+			b.WriteString("- **Fault model:** it is an [operation](#operations).\n")
 		case k.Cluster && !k.Loses():
 			b.WriteString("- **Fault model:** only for clusters, and affects only traffic between brokers.\n")
 		case k.Cluster:
 			b.WriteString("- **Fault model:** only for clusters. Over a whole run, it may hit only a minority of the brokers.\n")
 		case k.Loses():
-			b.WriteString("- **Fault model:** it can destroy a broker's copy of a message, which limits [what can be required](fault-model.md#a-single-broker).\n")
+			b.WriteString("- **Fault model:** it can destroy a broker's copy of a message, which limits [what can be required](#a-single-broker).\n")
 		case k.TakesAway:
-			b.WriteString("- **Fault model:** it takes a broker [away](fault-model.md#a-cluster).\n")
+			b.WriteString("- **Fault model:** it takes a broker [away](#a-cluster).\n")
 		}
 		fmt.Fprintf(&b, "- **Worlds:** %s. **Targets:** %s.\n", strings.Join(k.Worlds, ", "), roleList(k.Roles))
 		b.WriteString("\n| parameter | value | meaning |\n|---|---|---|\n")

@@ -71,7 +71,7 @@ func systemKeys(settings []string) form.Table {
 		flag("promises.counts_attempts", "false", "Whether every delivery has an exact count in `attempts`."),
 		flag("promises.atomic_batches", "false", "Whether a channel receives all messages of one send or none."),
 		flag("promises.unique_positions", "false", "Whether a position is never reused, even after a crash."),
-		flag("promises.survives_power_loss", "false", "Whether one node keeps every acknowledged message through a power loss. A [sweep](file-sweeps.md#faults) then also cuts the power."),
+		flag("promises.survives_power_loss", "false", "Whether one node keeps every acknowledged message through a power loss. A [sweep](../guides/other-tools.md#the-trials) then also cuts the power."),
 		{Path: "promises.not", Shape: form.Any, Form: "a mapping of property names to reasons", About: "The properties that the system does not guarantee. They are not checked, and the report gives the reason. " +
 			"It can also list the hazards that the system does not survive: " + strings.Join(target.FragileHazards(), ", ") + "."},
 		{Path: "log", Shape: form.Map, About: "Phrases that rank the [entries of a node's log](reports.md#broker-logs) in reports, in addition to log levels and panics. Case does not matter. The first list that matches decides."},

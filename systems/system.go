@@ -12,7 +12,7 @@
 //
 // # Writing an adapter
 //
-// docs/guides/adding-a-system.md lists the files to write. An adapter follows these rules:
+// docs/guides/extending.md lists the files to write. An adapter follows these rules:
 //
 //   - A node must listen on the address that it is given, and accept clients that are not on
 //     loopback. In containers, and under network faults, each node has its own address, and

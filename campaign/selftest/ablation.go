@@ -67,28 +67,3 @@ func Ablations(source string) ([]Ablation, error) {
 		{Name: "kills and partitions only", Settings: []string{faults(plain)}},
 	}, nil
 }
-
-// ablationTable returns a Markdown table of how many runs it took to find each bug.
-func ablationTable(list []Ablation) string {
-	if len(list) == 0 {
-		return ""
-	}
-	var t strings.Builder
-	fmt.Fprintf(&t, "\n## What each part of the harness contributes\n\nEach row disables one part of the harness. A cell is the number of runs of `%s` until the bug was found, or – if it was not found.\n\n| |", Ablated)
-	for _, r := range list[0].Results {
-		fmt.Fprintf(&t, " `%s` |", r.Bug)
-	}
-	t.WriteString("\n|---|" + strings.Repeat("---|", len(list[0].Results)) + "\n")
-	for _, a := range list {
-		fmt.Fprintf(&t, "| %s |", a.Name)
-		for _, r := range a.Results {
-			if r.Found {
-				fmt.Fprintf(&t, " %d |", r.Runs)
-			} else {
-				t.WriteString(" – |")
-			}
-		}
-		t.WriteString("\n")
-	}
-	return t.String()
-}

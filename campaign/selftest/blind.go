@@ -3,11 +3,7 @@ package selftest
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
-
-	"pestle/campaign/selftest/bugs"
-	"pestle/internal/format"
 )
 
 // Blind holds the results for bugs whose author had not seen the harness. They were
@@ -49,24 +45,4 @@ func (b Blind) method() string {
 	return "A model that had read only the broker's source wrote these bugs, the first half in the delivery features, and they were frozen before any run. " +
 		"`pestle selftest --scenarios hunt` searched for them once, with 0.5.0-dev on two busy cores, on " + b.Date + ". " +
 		"Checks that were written with the misses in view do not change this result.\n\n"
-}
-
-// section returns the table of the blind bugs and their results.
-func (b Blind) section(list []bugs.Bug) string {
-	var rows strings.Builder
-	for _, r := range b.Results {
-		does := ""
-		if i := slices.IndexFunc(list, func(x bugs.Bug) bool { return x.Name == r.Bug }); i >= 0 {
-			does = list[i].Does
-		}
-		outcome := "missed in " + format.Counted(r.Runs, "run")
-		if r.Found {
-			outcome = fmt.Sprintf("`%s` in %s", r.Property, format.Counted(r.Runs, "run"))
-		}
-		if r.Found && !b.foundInTime(r) {
-			outcome = "too late to count: " + outcome
-		}
-		fmt.Fprintf(&rows, "| `%s` | %s | %s | %s |\n", r.Bug, does, outcome, r.cpuTime())
-	}
-	return section("Planted blind", "| bug | effect | result | CPU time |\n|---|---|---|---|\n", rows.String())
 }

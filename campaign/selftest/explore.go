@@ -61,22 +61,3 @@ func (r Record) KeepExplored(source string, results []Result) error {
 	r.Explored = slices.CompactFunc(r.Explored, func(a, b Result) bool { return a.Bug == b.Bug })
 	return r.Keep(source, nil)
 }
-
-// exploredSection returns the part of the page about exhaustive searches, or "" if there were none.
-func (r Record) exploredSection() string {
-	if len(r.Explored) == 0 {
-		return ""
-	}
-	var b strings.Builder
-	b.WriteString("\n## Exhaustive search\n\n" +
-		"`pestle selftest --explore BOUND --only BUG` runs all scenes of the [exhaustive search](../internals/simulator.md#what-the-search-covers) with all kinds of deviation. That page says how these bugs were chosen.\n\n" +
-		"| bug | bound | found by | schedule | CPU time |\n|---|---|---|---|---|\n")
-	for _, x := range r.Explored {
-		result := "**missed** |"
-		if x.Found {
-			result = fmt.Sprintf("`%s` (`%s`) | `%s`", x.Property, x.Cause, x.Schedule)
-		}
-		fmt.Fprintf(&b, "| `%s` | %d | %s | %s |\n", x.Bug, x.Bound, result, x.cpuTime())
-	}
-	return b.String()
-}

@@ -23,11 +23,10 @@ type Record struct {
 	Explored  []Result   `json:"explored,omitempty"` // results of exhaustive searches, by name
 }
 
-// Paths, in the source tree, of the record and of the pages generated from it.
+// Paths, in the source tree, of the record and of the page generated from it.
 const (
 	recordFile = "campaign/selftest/record.json"
 	ratesPage  = "docs/results/track-record.md"
-	bugsPage   = "docs/reference/planted-bugs.md"
 )
 
 // The lines that enclose the generated part of ratesPage.
@@ -46,7 +45,7 @@ func ReadRecord(source string) (r Record, err error) {
 	return r, err
 }
 
-// Keep merges results into the record, saves it and regenerates its pages. Results
+// Keep merges results into the record, saves it and regenerates its page. Results
 // for other bugs are preserved.
 func (r Record) Keep(source string, results []Result) error {
 	list, err := bugs.All()
@@ -61,30 +60,24 @@ func (r Record) Keep(source string, results []Result) error {
 		}
 	}
 	err = write(filepath.Join(source, recordFile), r)
-	for page, generated := range r.pages(list) {
-		text, pageErr := wholePage(source, page, generated)
-		if pageErr == nil {
-			pageErr = os.WriteFile(filepath.Join(source, page), []byte(text), 0o644)
-		}
-		err = errors.Join(err, pageErr)
+	text, pageErr := r.wholePage(source, list)
+	if pageErr == nil {
+		pageErr = os.WriteFile(filepath.Join(source, ratesPage), []byte(text), 0o644)
 	}
-	return err
+	return errors.Join(err, pageErr)
 }
 
-// wholePage returns what a page must contain, given its generated text. Only a part of
-// ratesPage is generated, so the rest is read from the source tree.
-func wholePage(source, page, generated string) (string, error) {
-	if page != ratesPage {
-		return generated, nil
-	}
-	old, err := os.ReadFile(filepath.Join(source, page))
+// wholePage returns what ratesPage must contain. Only a part of it is generated, so the rest is
+// read from the source tree.
+func (r Record) wholePage(source string, list []bugs.Bug) (string, error) {
+	old, err := os.ReadFile(filepath.Join(source, ratesPage))
 	if err != nil {
 		return "", err
 	}
 	before, rest, _ := strings.Cut(string(old), ratesBegin)
 	_, after, found := strings.Cut(rest, ratesEnd)
 	if !found {
-		return "", fmt.Errorf("%s has no markers for the results; add the lines %q and %q", page, strings.TrimSpace(ratesBegin), strings.TrimSpace(ratesEnd))
+		return "", fmt.Errorf("%s has no markers for the results; add the lines %q and %q", ratesPage, strings.TrimSpace(ratesBegin), strings.TrimSpace(ratesEnd))
 	}
-	return before + ratesBegin + generated + ratesEnd + after, nil
+	return before + ratesBegin + r.generatedText(list) + ratesEnd + after, nil
 }

@@ -145,3 +145,11 @@ func Worse(results, kept []Result) (list []string, err error) {
 	}
 	return list, nil
 }
+
+// cpuTime formats the CPU time of the search in whole seconds.
+func (r Result) cpuTime() string {
+	if time.Duration(r.CPU) < time.Second {
+		return "< 1 s"
+	}
+	return fmt.Sprintf("%.0f s", time.Duration(r.CPU).Seconds())
+}

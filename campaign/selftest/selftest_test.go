@@ -54,7 +54,7 @@ func TestRunResumes(t *testing.T) {
 // New results replace old ones for the same bug, and the generated page no longer counts the old miss.
 func TestKeep(t *testing.T) {
 	source := t.TempDir()
-	for _, file := range []string{recordFile, ratesPage, bugsPage} {
+	for _, file := range []string{recordFile, ratesPage} {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(source, file)), 0o755); err != nil {
 			t.Fatal(err)
 		}

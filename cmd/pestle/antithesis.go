@@ -20,7 +20,7 @@ func antithesisCommand() *cobra.Command {
 		Short: "Run a command of the Antithesis test template",
 		Long: `These are the commands of Pestle's Antithesis test template. In the workload image,
 scripts in /opt/antithesis/test/v1/pestle run them, and setup is the container's
-entry point. docs/guides/antithesis.md explains how to use them with and without
+entry point. docs/guides/other-tools.md explains how to use them with and without
 the Antithesis platform.
 
 Environment variables and their defaults:

@@ -75,7 +75,7 @@ are run twice. With --world vm, every failing run is.
 
 A scenario with faults: files, such as targets/redis-files, needs no --seeds. The
 campaign learns the broker's file operations, and tries each fault at each of them,
-the rarest first. --seeds N stops after N runs. See docs/reference/file-sweeps.md.
+the rarest first. --seeds N stops after N runs. See docs/guides/other-tools.md.
 
 Before the first run, the campaign stops if a system or release is not installed,
 and names the faults that need root. It prints its expected duration; a simulated

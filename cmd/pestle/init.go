@@ -109,7 +109,7 @@ Systems:
 				return systemFileExample().write(cmd, args, asJSON)
 			}
 			if _, err := target.Find(args[0]); err != nil {
-				return fmt.Errorf("%w. To test any other system, describe it in a system file: run pestle init --system-file, and see docs/guides/adding-a-system.md", err)
+				return fmt.Errorf("%w. To test any other system, describe it in a system file: run pestle init --system-file, and see docs/guides/extending.md", err)
 			}
 			text, err := scenarios.Draft(args[0], args[0])
 			if err != nil {

@@ -23,5 +23,5 @@
 // broker in that namespace, which is why a node keeps its addresses when its broker restarts.
 // The agent exits when the test process does, and the broker exits with the agent.
 //
-// docs/guides/testcontainers.md is the guide to this package.
+// docs/guides/other-tools.md is the guide to this package.
 package testcluster

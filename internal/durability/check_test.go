@@ -4,10 +4,11 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
+
+	"pestle/internal/form/formtest"
 )
 
 var update = flag.Bool("update", false, "write the generated page")
@@ -84,19 +85,7 @@ func table() string {
 }
 
 func TestGeneratedPowerLossPage(t *testing.T) {
-	const path, marker = "../../docs/reference/power-losses.md", "<!-- Generated from here on: .ci/run fix -->\n"
-	old, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	written, _, _ := strings.Cut(string(old), marker)
-	want := written + marker + table()
-	if *update {
-		err = os.WriteFile(path, []byte(want), 0o644)
-	} else if want != string(old) {
-		t.Errorf("%s is out of date; run .ci/run fix", path)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	formtest.Same(t, *update, "../../docs/reference/faults.md", func(old []byte) []byte {
+		return formtest.Fill(t, old, "disks", []byte(table()+"\n"))
+	})
 }

@@ -19,7 +19,7 @@
 //
 // A trial's name contains its operation and its step, so do not rename either: files.only, stored
 // plans and the known bugs use those names. Describe the addition in
-// docs/reference/file-sweeps.md.
+// docs/guides/other-tools.md.
 //
 //det:ring0
 package filepoint

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-# Run it with pestle campaign targets/activemq-files. See docs/reference/file-sweeps.md.
+# Run it with pestle campaign targets/activemq-files. See docs/guides/other-tools.md.
 name: activemq-files
 about: A kill and a failed call at every file operation of an ActiveMQ Artemis broker.
 worlds: [process]

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-# Run it with pestle campaign targets/beanstalkd-files. See docs/reference/file-sweeps.md.
+# Run it with pestle campaign targets/beanstalkd-files. See docs/guides/other-tools.md.
 name: beanstalkd-files
 about: A kill and a failed call at every file operation of a beanstalkd server that syncs every write.
 worlds: [process]

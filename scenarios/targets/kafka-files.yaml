@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-# Run it with pestle campaign targets/kafka-files. See docs/reference/file-sweeps.md.
+# Run it with pestle campaign targets/kafka-files. See docs/guides/other-tools.md.
 name: kafka-files
 about: A kill and a failed call at every file operation of a Kafka broker that syncs every message.
 worlds: [process]

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-# Run it with pestle campaign targets/nats-files. See docs/reference/file-sweeps.md.
+# Run it with pestle campaign targets/nats-files. See docs/guides/other-tools.md.
 name: nats-files
 about: A kill and a failed call at every file operation of a NATS server that syncs every write, with and without encryption and compression.
 worlds: [process]

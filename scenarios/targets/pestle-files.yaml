@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-# Run it with pestle campaign targets/pestle-files. See docs/reference/file-sweeps.md.
+# Run it with pestle campaign targets/pestle-files. See docs/guides/other-tools.md.
 name: pestle-files
 about: A kill and a failed call at every file operation of Pestle's own broker.
 worlds: [process]

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-# Run it with pestle campaign targets/rabbitmq-files. See docs/reference/file-sweeps.md.
+# Run it with pestle campaign targets/rabbitmq-files. See docs/guides/other-tools.md.
 name: rabbitmq-files
 about: A kill and a failed call at every file operation of a RabbitMQ node with quorum queues and with classic queues.
 worlds: [process]

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-# Run it with pestle campaign targets/rabbitmq-stream-files. See docs/reference/file-sweeps.md.
+# Run it with pestle campaign targets/rabbitmq-stream-files. See docs/guides/other-tools.md.
 name: rabbitmq-stream-files
 about: A kill and a failed call at every file operation of a RabbitMQ node with a stream.
 worlds: [process]

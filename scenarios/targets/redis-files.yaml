@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-# Run it with pestle campaign targets/redis-files. See docs/reference/file-sweeps.md.
+# Run it with pestle campaign targets/redis-files. See docs/guides/other-tools.md.
 name: redis-files
 about: A kill and a failed call at every file operation of a Redis server that syncs every write.
 worlds: [process]

@@ -108,7 +108,7 @@
 //     services/standard.go: a constant, an entry in standardParts, and a row in writeStandard.
 //  4. In run/trials_test.go, show that the model of a service passes when it is correct, and fails
 //     with the defect that the fault is meant to find.
-//  5. Describe the fault in docs/reference/standard-faults.md, and run .ci/run service
+//  5. Describe the fault in docs/reference/services.md, and run .ci/run service
 //     application.
 //
 //det:ring0

@@ -37,8 +37,8 @@ var (
 
 func natsBugs() []signature {
 	const issues = "https://github.com/nats-io/nats-server/issues/"
-	damaged := Bug{"nats-7549", "a server with damaged files serves without its acknowledged messages", issues + "7549", "nats-2154-a-damaged-server-leads-without-its-messages"}
-	moved := Bug{"nats-interest-move", "a stream with interest retention loses messages when it gets new replicas", "", "nats-2154-a-stream-with-interest-retention-loses-messages-when-it-moves"}
+	damaged := Bug{"nats-7549", "a server with damaged files serves without its acknowledged messages", issues + "7549", "nats"}
+	moved := Bug{"nats-interest-move", "a stream with interest retention loses messages when it gets new replicas", "", "nats"}
 	return []signature{{
 		Bug: damaged, system: "nats", trigger: []step{{kinds: "file-damage"}}, causes: lost,
 		evidence: func(s sighting) bool { return s.ackedBetween(0, s.last().To) && s.storesFewer(s.last().Target) },
@@ -46,7 +46,7 @@ func natsBugs() []signature {
 		Bug: damaged, system: "nats", trigger: []step{{kinds: "file-damage"}}, causes: lostValues,
 		evidence: func(s sighting) bool { return strings.Contains(s.Detail, "replica on "+s.last().Target+" ") },
 	}, {
-		Bug:    Bug{"nats-damaged-sequence", "a server hangs at its start if a stored sequence number is damaged", "", "nats-2154-one-damaged-bit-makes-a-server-hang-at-its-start"},
+		Bug:    Bug{"nats-damaged-sequence", "a server hangs at its start if a stored sequence number is damaged", "", "nats"},
 		system: "nats", trigger: []step{{kinds: "file-damage"}}, causes: notReady + "comes-back/broker-crashed",
 		evidence: func(s sighting) bool {
 			server, log := s.last().Target, s.Logs[s.last().Target]
@@ -59,11 +59,11 @@ func natsBugs() []signature {
 			return stuckInRestore(log)
 		},
 	}, {
-		Bug:    Bug{"nats-probe-file", "a single server stays unhealthy if a crash leaves its probe file behind", "", "nats-2154-a-leftover-probe-file-fails-the-health-check"},
+		Bug:    Bug{"nats-probe-file", "a single server stays unhealthy if a crash leaves its probe file behind", "", "nats"},
 		system: "nats", trigger: []step{{kinds: "kill power-loss"}}, causes: notReady,
 		evidence: func(s sighting) bool { return s.loggedBy("JetStream account '_test_") > 0 },
 	}, {
-		Bug:    Bug{"nats-7567", "with the default sync interval, one power loss undoes acknowledged writes", issues + "7567", "nats-2154-one-power-loss-undoes-acknowledged-writes"},
+		Bug:    Bug{"nats-7567", "with the default sync interval, one power loss undoes acknowledged writes", issues + "7567", "nats"},
 		system: "nats", trigger: []step{{kinds: "partition"}, {kinds: "pause", during: true}, {kinds: "power-loss", during: true}},
 		causes: lost + lostValues + "last-value/condition-ignored last-value/store-stuck position-consistency ack-position-order confirmed-finish",
 		evidence: func(s sighting) bool {
@@ -82,17 +82,17 @@ func natsBugs() []signature {
 			return s.inTopicWith("retention=interest", "operation=scale") && s.loggedBy("All consumers not online") > 0
 		},
 	}, {
-		Bug:    Bug{"nats-interest-consumer", "a replica of a stream with interest retention drops the messages of a new consumer", "", "nats-2154-a-replica-drops-the-messages-of-a-new-consumer"},
+		Bug:    Bug{"nats-interest-consumer", "a replica of a stream with interest retention drops the messages of a new consumer", "", "nats"},
 		system: "nats", causes: lostInTopic,
 		evidence: func(s sighting) bool {
 			return s.inTopicWith("retention=interest") && s.ackedForNewConsumer()
 		},
 	}, {
-		Bug:    Bug{"nats-scale-up-kill", "a stream that just grew does not survive a kill of all servers", "", "nats-2154-a-stream-that-just-grew-does-not-survive-a-kill"},
+		Bug:    Bug{"nats-scale-up-kill", "a stream that just grew does not survive a kill of all servers", "", "nats"},
 		system: "nats", trigger: []step{{kinds: "set-replicas"}, {kinds: "kill", after: 30 * time.Second}}, causes: stalled + notReady,
 		evidence: func(s sighting) bool { return s.loggedBy("catchup aborted, no leader") >= 3 },
 	}, {
-		Bug:    Bug{"nats-stuck-catchup", "a former leader does not catch up for about a minute", "", "nats-2154-a-former-leader-does-not-catch-up"},
+		Bug:    Bug{"nats-stuck-catchup", "a former leader does not catch up for about a minute", "", "nats"},
 		system: "nats", since: "2.12.2", trigger: []step{{kinds: "partition"}}, causes: "consumer-progress admin-calls/replica-never-caught-up" + notReady, within: 2 * time.Minute,
 		evidence: func(s sighting) bool { // a healthy server logs this once or twice
 			return strings.Count(s.Logs[s.last().Target], "Expected first catchup entry to be a snapshot and peerstate") >= 10
@@ -130,7 +130,7 @@ func (s sighting) storesFewer(server string) bool {
 
 func rabbitMQBugs() []signature {
 	const issues = "https://github.com/rabbitmq/rabbitmq-server/issues/"
-	redeclared := Bug{"rabbitmq-12366", "a node that was down brings its old replica into a redeclared queue", issues + "12366", "rabbitmq-425-a-redeclared-queue-loses-confirmed-messages"}
+	redeclared := Bug{"rabbitmq-12366", "a node that was down brings its old replica into a redeclared queue", issues + "12366", "rabbitmq"}
 	return []signature{{
 		Bug: redeclared, system: "rabbitmq", trigger: []step{{kinds: down}, {kinds: "admin/recreate-queue", during: true}}, causes: lost,
 		evidence: func(s sighting) bool {
@@ -142,13 +142,13 @@ func rabbitMQBugs() []signature {
 			return strings.Contains(s.Detail, redeclared.URL) && strings.Contains(s.Logs[s.trigger[0].Target], "ra_server")
 		},
 	}, {
-		Bug:    Bug{"rabbitmq-17504", "after an upgrade from 3.13, a feature flag makes a queue drop confirmed messages", issues + "17504", "rabbitmq-425-a-feature-flag-makes-a-queue-drop-messages"},
+		Bug:    Bug{"rabbitmq-17504", "after an upgrade from 3.13, a feature flag makes a queue drop confirmed messages", issues + "17504", "rabbitmq"},
 		system: "rabbitmq", trigger: []step{{kinds: "upgrade"}, {kinds: "remove"}, {kinds: "admin/enable-feature-flags"}}, causes: lost + stalled,
 		evidence: func(s sighting) bool {
 			return s.loggedBy("rabbit_fifo_v3") > 0 && s.loggedBy("update_consumer") > 0 && s.ackedBetween(s.trigger[1].From, s.At)
 		},
 	}, {
-		Bug:    Bug{"rabbitmq-15725", "a kill during a declaration leaves an unusable queue", issues + "15725", "rabbitmq-425-a-kill-during-a-declaration-leaves-an-unusable-queue"},
+		Bug:    Bug{"rabbitmq-15725", "a kill during a declaration leaves an unusable queue", issues + "15725", "rabbitmq"},
 		system: "rabbitmq", trigger: []step{{kinds: "topics/create"}, {kinds: "kill", during: true}}, causes: "admin-calls/call-failed admin-calls/call-had-no-effect", within: 5 * time.Minute,
 		evidence: func(s sighting) bool {
 			return strings.Contains(s.Logs[s.last().Target], "was not found on this node. Starting member as a new one")
@@ -174,14 +174,14 @@ func (s sighting) truncatedCommitted() bool {
 
 func kafkaBugs() []signature {
 	const fenced = down + " pause partition silence"
-	removed := Bug{"kafka-removed-replica", "a broker whose replica a reassignment has deleted is elected with an empty log", "", "kafka-440-a-removed-replica-is-elected-with-an-empty-log"}
+	removed := Bug{"kafka-removed-replica", "a broker whose replica a reassignment has deleted is elected with an empty log", "", "kafka"}
 	return []signature{{
 		Bug: removed, system: "kafka", since: "4.0.0", trigger: []step{{kinds: fenced}}, causes: lostInTopic + "each-topic/topic-position-changed",
 		evidence: func(s sighting) bool {
 			return (s.inTopicWith("operation=reassign") || s.inTopicWith("operation=scale")) && s.truncatedCommitted()
 		},
 	}, {
-		Bug:    Bug{"kafka-tombstones", "a replica keeps keys whose tombstones were compacted while it was down", "", "kafka-440-a-replica-keeps-deleted-keys"},
+		Bug:    Bug{"kafka-tombstones", "a replica keeps keys whose tombstones were compacted while it was down", "", "kafka"},
 		system: "kafka", trigger: []step{{kinds: down}}, causes: "last-value/deleted-key-present",
 		evidence: func(s sighting) bool {
 			match, away := shortTombstones.FindStringSubmatch(strings.Join(s.Target.Flags, " ")), s.last()
@@ -195,10 +195,10 @@ func kafkaBugs() []signature {
 }
 
 func redisBugs() []signature {
-	torn := Bug{"redis-torn-write", "a torn write prevents the start", "", "redis-880-a-torn-write-prevents-the-start"}
+	torn := Bug{"redis-torn-write", "a torn write prevents the start", "", "redis"}
 	badFormat := func(s sighting) bool { return strings.Contains(s.Logs[s.last().Target], "Bad file format") }
 	return []signature{{
-		Bug:    Bug{"redis-failed-sync", "the server cannot start after a failed sync and a power loss", "", "redis-7015-the-server-cannot-start-after-a-failed-sync-and-a-power-loss"},
+		Bug:    Bug{"redis-failed-sync", "the server cannot start after a failed sync and a power loss", "", "redis"},
 		system: "redis", trigger: []step{{kinds: "fsync-error"}, {kinds: "power-loss"}}, causes: cannotStart,
 		evidence: func(s sighting) bool { return s.trigger[0].Target == s.last().Target && badFormat(s) },
 	}, {

@@ -31,7 +31,7 @@ func logged(text string) func(sighting) bool {
 }
 
 func beanstalkdDiskBugs() []signature {
-	directory := Bug{"beanstalkd-directory", "a power loss removes a new binlog file, whose directory was not synced", "", "beanstalkd-112-a-strict-power-loss-removes-a-new-binlog-file"}
+	directory := Bug{"beanstalkd-directory", "a power loss removes a new binlog file, whose directory was not synced", "", "beanstalkd"}
 	return []signature{{
 		Bug: beanstalkd536, system: "beanstalkd", trigger: []step{{kinds: failedWrite}, {kinds: down}}, causes: lost + finishLost,
 		evidence: func(s sighting) bool {
@@ -53,7 +53,7 @@ func beanstalkdDiskBugs() []signature {
 }
 
 func rabbitMQDiskBugs() []signature {
-	const section = "rabbitmq-3108-a-total-power-loss-empties-a-quorum-queue"
+	const section = "rabbitmq"
 	return []signature{{
 		Bug: rabbitMQFeatureFlags, system: "rabbitmq", trigger: []step{{kinds: "power-loss"}}, causes: cannotStart,
 		evidence: logged("try_to_read_enabled_feature_flags_list"),
@@ -69,7 +69,7 @@ func rabbitMQDiskBugs() []signature {
 		system: "rabbitmq", before: "4.0", trigger: []step{{kinds: "fsync-error"}, {kinds: "power-loss"}}, causes: cannotStart,
 		evidence: func(s sighting) bool { return s.trigger[0].Target == s.last().Target && logged("BOOT FAILED")(s) },
 	}, {
-		Bug:    Bug{"rabbitmq-binding", "a power loss undoes a confirmed binding", "", "rabbitmq-3108-a-power-loss-undoes-a-confirmed-binding"},
+		Bug:    Bug{"rabbitmq-binding", "a power loss undoes a confirmed binding", "", "rabbitmq"},
 		system: "rabbitmq", before: "4.2", trigger: []step{{kinds: "power-loss"}}, causes: "no-data-loss/acked-message-lost",
 		evidence: func(s sighting) bool { // the messages arrive after the restart, and before a consumer repeats the binding
 			isFlushed := s.Target.Settings["bindings"] == "flushed"

@@ -8,11 +8,11 @@
 //
 // # Adding a bug
 //
-// Describe it in docs/results/findings.md. Then add its trigger, the violations that it causes and
-// its evidence to systems/known/bugs.go, and a row to that page's tables of recognised bugs. Try
-// the entry with pestle check on a run that has the bug. A bug that a sweep finds goes into
-// systems/known/files.go, with patterns for its trials. Say in systems/target/triggers.go what the
-// key avoid leaves out for it. A name never changes, because policies use it.
+// Give it a row with its name in docs/results/findings.md. Then add its trigger, the violations
+// that it causes and its evidence to systems/known/bugs.go. Try the entry with pestle check on a
+// run that has the bug. A bug that a sweep finds goes into systems/known/files.go, with patterns
+// for its trials. Say in systems/target/triggers.go what the key avoid leaves out for it. A name
+// never changes, because policies use it.
 package known
 
 import (

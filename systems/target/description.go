@@ -17,7 +17,7 @@ const SetupFailure = "the system file does not work"
 
 // Description is the content of a system file (the scenario key target.file): how to start a
 // system that has no built-in adapter, and how to start its client. Commands, variables and
-// files may contain placeholders such as {port}; see docs/reference/system-file.md.
+// files may contain placeholders such as {port}; see docs/guides/extending.md.
 type Description struct {
 	Name  string `json:"name"`
 	About string `json:"about,omitempty"`

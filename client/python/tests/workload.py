@@ -1,4 +1,4 @@
-"""Runs the library as a workload client, for faults.yaml. See docs/reference/client-protocol.md."""
+"""Runs the library as a workload client, for faults.yaml. See docs/guides/extending.md."""
 
 import asyncio
 import base64

@@ -215,7 +215,7 @@ func (c *checker) runStep(s step, blocked string) (Step, error) {
 	}
 	if broken, ok := errors.AsType[*external.ProtocolError](err); ok {
 		err = &finding{request: "client", expected: "a program that follows the client protocol", got: broken.Error(),
-			advice: "Correct the client; docs/reference/client-protocol.md defines every request and answer."}
+			advice: "Correct the client; docs/guides/extending.md defines every request and answer."}
 	}
 	if f, ok := errors.AsType[*finding](err); ok {
 		result.Status, result.Request, result.Expected, result.Got, result.Advice = Wrong, f.request, f.expected, f.got, f.advice

@@ -1,7 +1,7 @@
 """A beanstalkd client for Pestle, with only the standard library.
 
 Pestle writes one JSON request per line to standard input, and this program
-writes one answer for each; see docs/reference/client-protocol.md.
+writes one answer for each; see docs/guides/extending.md.
 
 beanstalkd has no topics, so each channel is a tube, and a producer puts a copy
 of each message into every tube. Job IDs differ between tubes, so the position

@@ -1,5 +1,5 @@
 // Package orders_test shows how an application tests its NSQ clients against a cluster that
-// fails. docs/guides/testcontainers.md explains it.
+// fails. docs/guides/other-tools.md explains it.
 package orders_test
 
 import (

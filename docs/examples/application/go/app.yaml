@@ -1,5 +1,5 @@
 # Run it with:  pestle run app.yaml
-# It fails, because main.go has a bug. The tutorial, docs/tutorial-service.md, fixes it.
+# It fails, because main.go has a bug. The tutorial, docs/guides/application.md, fixes it.
 name: orders
 about: An order service stores every order, wherever it crashes.
 target: {kind: pestle}

@@ -2,7 +2,7 @@
 //
 // Pestle starts this program once for each producer and consumer. It writes requests to
 // standard input and reads answers from standard output, one JSON object per line. See
-// docs/reference/client-protocol.md.
+// docs/guides/extending.md.
 //
 // It needs a JDK of version 17 or later, and the JAR files of a Kafka release:
 //

@@ -2,7 +2,7 @@
 //
 // Pestle starts this program once for each producer and consumer. It writes requests to standard
 // input and reads answers from standard output, one JSON object per line. See
-// docs/reference/client-protocol.md.
+// docs/guides/extending.md.
 //
 // The program speaks the NSQ protocol, so it works with Pestle's own broker and with one nsqd.
 // To test another library, keep main() and rewrite Producer and Consumer.

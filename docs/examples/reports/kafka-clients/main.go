@@ -1,7 +1,7 @@
 // Command kafka-clients is a client program for Pestle that uses Go libraries with known
 // bugs: sarama as the producer, and franz-go or kafka-go as the consumer. go.mod selects
 // affected releases, and fixed.mod selects later ones. The scenarios in the parent directory
-// run it. docs/reference/client-protocol.md defines its input and output.
+// run it. docs/guides/extending.md defines its input and output.
 package main
 
 import (

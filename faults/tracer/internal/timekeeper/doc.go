@@ -39,8 +39,8 @@
 // Pestle's clients only keep records in such a wait, so their own short timers may be up to 8 s
 // late (runclock.AllowLateTimers).
 //
-// runclock.Grant also allows a wide grain of up to 8 s, by the rules in
-// docs/reference/skipped-time.md. A store's event loop shows
+// After a wait's first minute, runclock.Grant also allows a wide grain, which grows by a second each
+// minute up to 8 s, and passes only the timers of stores and brokers. A store's event loop shows
 // the kernel only its earliest timer, so timekeeper learns the others from the traffic. Reads or
 // writes that differ only in digits are one beat, and so is the traffic on a connection between
 // two stores or brokers. A wide jump ends where the next beat is expected. A new or overdue beat
