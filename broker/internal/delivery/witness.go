@@ -74,7 +74,8 @@ func (c *Delivery) ReadyClients(list []string, partition, channel uint32, limit 
 		return list
 	}
 	for _, cn := range ch.consumers[:min(limit, len(ch.consumers))] {
-		if cn.hasCredit() && c.admits(ch, cn) {
+		waitsForSibling := cn.aside && cn.siblings.timer.IsSet() // for at most siblingStall
+		if cn.hasCredit() && c.admits(ch, cn) && !waitsForSibling {
 			list = append(list, cn.clientName())
 		}
 	}
