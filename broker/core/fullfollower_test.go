@@ -75,6 +75,27 @@ func TestFullFollowerKeepsRoomForItsKeys(t *testing.T) {
 	c.wantConsistent()
 }
 
+// The oldest file has a message of another topic, which the node must move to free its disk.
+func TestFullFollowerSpendsNoRoomOnASnapshotThatCannotFit(t *testing.T) {
+	c, full := withManyKeys(t, 0)
+	c.createChannel("quiet", "ch")
+	quiet := publishing(0, strings.Repeat("q", 4000))
+	quiet.Topic = "quiet"
+	c.must(c.topicLeader(), quiet)
+	c.fillDisk(full)
+	room := full.core.writer.Room()
+	c.createChannel("t", "later") // The leader sends a full follower a snapshot after any entry but a publish.
+	c.pass(10 * second)
+	if full.points[step.PointSnapshotReceived] == 0 || full.core.writer.Room() < room-2000 {
+		t.Errorf("after %d snapshots, %d of %d bytes are left", full.points[step.PointSnapshotReceived], full.core.writer.Room(), room)
+	}
+	c.must(c.topicLeader(), step.Request{Kind: step.ReqEmpty, Topic: "t", Channel: "ch"})
+	if c.pass(10 * second); full.core.health() != "OK" {
+		t.Fatal(full.core.health())
+	}
+	c.wantConsistent()
+}
+
 func TestSnapshotThatCannotFitHoldsUpNoOtherGroup(t *testing.T) {
 	c, full := withManyKeys(t, 0)
 	c.fillDisk(full)

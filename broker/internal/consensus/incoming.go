@@ -42,6 +42,7 @@ type incoming struct {
 	pieces    []piece // Received snapshot chunks that are not in the journal yet.
 	batch     uint64  // Journal batch that holds the last snapshot chunk; 0 once it is durable.
 	batchSize uint64  // Bytes of snapshot chunks in that batch.
+	lacking   lacking
 	window    flow.Window
 	timeout   fetchTimeout
 	record    *journal.Record // Journal record of the complete snapshot; nil until the snapshot is passed to Raft.
@@ -346,7 +347,7 @@ func (c *Consensus) fetchIfDue(s *Replica) {
 func (c *Consensus) placePiece(s *Replica, fx *step.Effects) bool {
 	a, w := s.Incoming, c.writer
 	x := a.pieces[0]
-	if size := journal.RecordSize(len(x.payload)) + w.ForSnapshots; !w.SparesHalfOfReserve(size) {
+	if size := journal.RecordSize(len(x.payload)) + w.ForSnapshots; !w.SparesHalfOfReserve(size) || c.wouldWasteRoom(s) {
 		if s.standsIn() {
 			w.ExtendFor(size, fx)
 		}
