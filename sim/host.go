@@ -3,6 +3,7 @@ package sim
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"pestle/broker/step"
 	"pestle/faults"
@@ -250,6 +251,19 @@ func (w *world) laggingBrokers() (names []string) {
 func (b *broker) lags() bool {
 	for group := range groupsOf(b.core) {
 		if b.core.View(group).Applied < b.watch.Applied(group) {
+			return true
+		}
+	}
+	return false
+}
+
+// isCatchingUpToJoin reports whether b lags, and has yet to become a voter of some group.
+func (b *broker) isCatchingUpToJoin() bool {
+	if !b.ready || !b.lags() {
+		return false
+	}
+	for group := range groupsOf(b.core) {
+		if !slices.Contains(b.core.Voters(group), b.number) {
 			return true
 		}
 	}
