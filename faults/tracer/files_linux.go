@@ -90,6 +90,9 @@ func inspectPath(path string) (exists, isDirectory bool) {
 // usesFile handles a call on the descriptor in the given argument.
 func usesFile(op filepoint.Op, descriptor int) handler {
 	return func(s *service, th *thread, args arguments) {
+		if op == filepoint.Read && s.skipsReads {
+			return
+		}
 		e := s.data.describe(th.tid, args[descriptor])
 		if e.Target == "" {
 			return

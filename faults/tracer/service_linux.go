@@ -23,16 +23,17 @@ const maxBacklog = 16 << 20
 type service struct {
 	descriptors
 	impairments
-	tracer    *tracer
-	calls     map[int64]handler // the calls that are reported
-	data      *dataDirectory    // set if those are the fileCalls
-	root      int               // its first process
-	processes int               // the number of its living processes
-	socket    *wake.Socket
-	events    *gob.Encoder
-	asking    bool // threads wait for an order before each change
-	started   bool // the service's program has been executed
-	blind     bool // the harness has been told that calls cannot be inspected
+	tracer     *tracer
+	calls      map[int64]handler // the calls that are reported
+	data       *dataDirectory    // set if those are the fileCalls
+	root       int               // its first process
+	processes  int               // the number of its living processes
+	socket     *wake.Socket
+	events     *gob.Encoder
+	asking     bool // threads wait for an order before each change
+	skipsReads bool // a broker's reads of its files are not reported
+	started    bool // the service's program has been executed
+	blind      bool // the harness has been told that calls cannot be inspected
 }
 
 // watch begins to report the calls of a process and its descendants, over a connection that it closes.
@@ -127,8 +128,8 @@ func (s *service) receiveOrder(input []byte) (used int) {
 
 func (s *service) obey(o Order) {
 	switch th := s.tracer.threads[o.TID]; {
-	case o.Verb == Ask || o.Verb == Report:
-		s.asking = o.Verb == Ask
+	case o.Verb == Ask || o.Verb == Report || o.Verb == AskUnlessReading:
+		s.asking, s.skipsReads = o.Verb != Report, o.Verb == AskUnlessReading
 	case o.Verb == Impair:
 		s.impair(o)
 	case o.Verb == Restore:

@@ -86,16 +86,17 @@ type Verb uint8
 
 // The harness answers a Hello with Report or Ask.
 const (
-	Report  Verb = iota + 1 // report changes without waiting
-	Ask                     // make each thread wait before a change
-	Resume                  // let a waiting thread go on
-	Kill                    // kill the process of a waiting thread
-	Pass                    // let a waiting thread make its call, and then wait again
-	Impair                  // begin a fault on the write of a waiting thread, and let the thread go on
-	Restore                 // end all faults
-	Fail                    // make the call of a waiting thread fail with Errno
-	Shorten                 // let a waiting thread write only half of its data to a file
-	Tear                    // like Shorten, but the thread then waits again, as if before another write
+	Report           Verb = iota + 1 // report changes without waiting
+	Ask                              // make each thread wait before a change
+	Resume                           // let a waiting thread go on
+	Kill                             // kill the process of a waiting thread
+	Pass                             // let a waiting thread make its call, and then wait again
+	Impair                           // begin a fault on the write of a waiting thread, and let the thread go on
+	Restore                          // end all faults
+	Fail                             // make the call of a waiting thread fail with Errno
+	Shorten                          // let a waiting thread write only half of its data to a file
+	Tear                             // like Shorten, but the thread then waits again, as if before another write
+	AskUnlessReading                 // like Ask, but a broker reads its files unreported
 )
 
 // Fault says how calls fail.

@@ -127,7 +127,11 @@ func (l *runner) handleCalls() {
 	}
 	p.arrived = nil
 	p.gate.Await(l.machine.FilePoints())
-	p.watcher.Mute(p.gate.Idle() && !p.followsSyncs)
+	interest := p.gate.Interest()
+	if interest == fileops.NoCalls && p.followsSyncs {
+		interest = fileops.ExceptReads
+	}
+	p.watcher.Follow(interest)
 	p.releaseCalls()
 }
 

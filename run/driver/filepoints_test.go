@@ -35,7 +35,7 @@ func atWrite(kind faults.Kind) faults.Fault {
 func callAt(t *testing.T, f faults.Fault) (*runner, tracing, chan fileops.Answer) {
 	host := tracing{newScripted(t), map[string]bool{}, make(chan syscall.Signal)}
 	l := begun(t, host, f)
-	until(t, l, func() bool { return !l.files.gate.Idle() })
+	until(t, l, func() bool { return l.files.gate.Interest() != fileops.NoCalls })
 	answer := make(chan fileops.Answer, 1)
 	go func() { answer <- l.answerCall(fileops.Call{Broker: "broker-2", Op: filepoint.Write, Path: "7.log"}) }()
 	until(t, l, func() bool { return l.machine.Faults()[0].Asked != faults.Never })

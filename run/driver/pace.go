@@ -8,6 +8,7 @@ import (
 	"pestle/history/stream"
 	"pestle/internal/rundir"
 	"pestle/internal/wait"
+	"pestle/run/internal/sweep/fileops"
 	"pestle/scenarios"
 )
 
@@ -18,7 +19,7 @@ const cyclesPerPoll = 4
 func (l *runner) awaitCycle(ctx context.Context) {
 	var pause time.Duration
 	switch {
-	case !l.over && !l.files.gate.Idle(): // a broker that is held must not wait for the next cycle
+	case !l.over && l.files.gate.Interest() != fileops.NoCalls: // a broker that is held must not wait for the next cycle
 		pause = cycle
 	case l.over || l.Cycle == 0 && l.written == nil:
 		wait.Sleep(ctx, cycle)

@@ -153,6 +153,7 @@ func must[T any](value T, err error) T {
 type broker struct {
 	runDir, data string
 	onlySyncs    bool
+	gate         *Gate // sets the calls that are reported; nil for all
 
 	mu      sync.Mutex
 	process *os.Process
@@ -174,6 +175,9 @@ func (b *broker) run(t *testing.T, script string, decide func(Call) Answer) stri
 
 func (b *broker) runCommand(t *testing.T, command []string, decide func(Call) Answer) string {
 	w := must(Listen(b.runDir, decide))
+	if b.gate != nil {
+		w.Follow(b.gate.Interest())
+	}
 	self := must(os.Executable())
 	trace := Traced
 	if b.onlySyncs {

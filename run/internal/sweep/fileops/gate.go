@@ -62,9 +62,16 @@ func (g *Gate) Answer(c Call) Answer {
 	return Proceed
 }
 
-// Idle reports whether no call is of interest.
-func (g *Gate) Idle() bool {
+// Interest returns the calls that the gate needs to see.
+func (g *Gate) Interest() Interest {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return len(g.triggers) == 0 && len(g.failures) == 0
+	isRead := func(t filepoint.Trigger) bool { return t.Op == filepoint.Read }
+	switch {
+	case len(g.failures) > 0 || slices.ContainsFunc(g.triggers, isRead):
+		return AllCalls
+	case len(g.triggers) > 0:
+		return ExceptReads
+	}
+	return NoCalls
 }

@@ -101,7 +101,7 @@ type Watcher struct {
 
 	mu       sync.Mutex
 	untraced error
-	mode     tracer.Verb // Ask, or Report while the Watcher is muted
+	mode     tracer.Verb // see Follow
 	tracers  map[net.Conn]bool
 }
 
@@ -167,13 +167,20 @@ func (w *Watcher) forget(conn net.Conn) {
 	delete(w.tracers, conn)
 }
 
-// Mute says whether the tracers let all calls pass unreported, which slows the brokers less. It does
-// not wait until they have learned of it.
-func (w *Watcher) Mute(muted bool) {
-	mode := tracer.Ask
-	if muted {
-		mode = tracer.Report
-	}
+// Interest says which calls the tracers report. Each report holds the broker up, and a start may have
+// hundreds of thousands of reads.
+type Interest tracer.Verb
+
+// A new Watcher has AllCalls.
+const (
+	NoCalls     = Interest(tracer.Report)
+	ExceptReads = Interest(tracer.AskUnlessReading)
+	AllCalls    = Interest(tracer.Ask)
+)
+
+// Follow sets the calls that the tracers report. It does not wait until they have learned of it.
+func (w *Watcher) Follow(calls Interest) {
+	mode := tracer.Verb(calls)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if mode == w.mode {

@@ -50,6 +50,21 @@ func TestReportedOperations(t *testing.T) {
 	}
 }
 
+func TestReadsAreReportedOnlyIfAFaultWaitsForOne(t *testing.T) {
+	for points, want := range map[string]string{
+		"":               "",
+		"write *":        "open old; sync old",
+		"write *,read *": "open old; read old; sync old",
+	} {
+		b := newBroker(t)
+		b.gate = &Gate{}
+		b.gate.Await(strings.FieldsFunc(points, func(c rune) bool { return c == ',' }))
+		if got := b.calls(t, "open old; read; fsync"); got != want {
+			t.Errorf("waiting for %q: got %q, want %q", points, got, want)
+		}
+	}
+}
+
 func TestDataDirectoryBehindASymbolicLink(t *testing.T) {
 	b := newBroker(t)
 	must(0, os.Rename(b.data, b.data+".real"))
