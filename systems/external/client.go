@@ -182,18 +182,20 @@ func (c *Client) consume(ctx context.Context, consumer *adapter.Consumer, to wor
 	}
 	consumer.Up(to.Name)
 	// Deliveries and events must reach the history in the order in which they were written.
-	deliver := func(a Answer) error {
+	deliver := func(a Answer, asked int64) error {
 		for _, d := range a.Deliveries {
 			if d.Attempts == 0 && c.options.CountsAttempts {
 				return errors.New(`a delivery has no "attempts"; this system counts deliveries, and Pestle checks the count`)
 			}
-			consumer.Deliver(workload.Delivery{Target: d.Broker, Position: d.Position, Attempts: c.attemptsOf(d), Body: d.Body}, c.responder(d))
+			consumer.Deliver(workload.Delivery{Target: d.Broker, Position: d.Position, Attempts: c.attemptsOf(d), Body: d.Body, AskedAt: asked}, c.responder(d))
 		}
 		return nil
 	}
 	for room := consumer.Room(); room > 0; room = consumer.Room() {
 		began := time.Now()
-		a, err := c.call(ctx, ctx, func() Request { return Request{Op: OpFetch, Most: room, WaitMS: fetchWait.Milliseconds()} }, deliver)
+		asked := stream.Now() // a large answer can take much of its messages' timeout
+		fetch := func() Request { return Request{Op: OpFetch, Most: room, WaitMS: fetchWait.Milliseconds()} }
+		a, err := c.call(ctx, ctx, fetch, func(a Answer) error { return deliver(a, asked) })
 		if err != nil && ctx.Err() == nil {
 			return err
 		}

@@ -95,6 +95,9 @@ func TestConsumerReopensAndAnswers(t *testing.T) {
 	first := next(workload.EvDelivery).Delivery
 	c.Carry(workload.Effect{Kind: workload.FxRequeue, Token: first.Token, Delay: int64(50 * time.Millisecond)})
 	second := next(workload.EvDelivery).Delivery
+	if first.AskedAt == 0 || second.AskedAt < first.AskedAt {
+		t.Errorf("the deliveries were asked for at %d and %d", first.AskedAt, second.AskedAt)
+	}
 	if string(first.Body) != "PSTL" || first.Attempts != 1 || second.Attempts != 2 {
 		t.Errorf("deliveries %+v and %+v", first, second)
 	}
