@@ -102,6 +102,9 @@ func (s Scenario) mayHaveParts(parts []string) bool {
 
 // hasAnyOf reports whether the episode has one of the parts, models of a power loss or second blows.
 func (e Episode) hasAnyOf(parts []string) bool {
+	if e.FreezesConsumer() && slices.Contains(parts, target.PausedConsumer) {
+		return true
+	}
 	own := e.parts()
 	return slices.ContainsFunc(append(own[:], e.Details.Model, e.Details.Again), func(part string) bool { return slices.Contains(parts, part) })
 }

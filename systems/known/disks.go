@@ -3,6 +3,8 @@ package known
 import (
 	"regexp"
 	"strings"
+
+	"pestle/faults"
 )
 
 // This file lists the bugs that failing disks and strict power losses show in a whole run.
@@ -32,6 +34,7 @@ func logged(text string) func(sighting) bool {
 
 func beanstalkdDiskBugs() []signature {
 	directory := Bug{"beanstalkd-directory", "a power loss removes a new binlog file, whose directory was not synced", "", "beanstalkd"}
+	silent := Bug{"beanstalkd-silent-consumer", "the jobs of a silent consumer stay reserved beyond their time to run", "", "beanstalkd"}
 	return []signature{{
 		Bug: beanstalkd536, system: "beanstalkd", trigger: []step{{kinds: failedWrite}, {kinds: down}}, causes: lost + finishLost,
 		evidence: func(s sighting) bool {
@@ -49,6 +52,9 @@ func beanstalkdDiskBugs() []signature {
 	}, {
 		Bug: beanstalkdTornJob, system: "beanstalkd", trigger: []step{{kinds: "kill power-loss " + failedWrite}}, causes: damagedBody,
 		evidence: func(s sighting) bool { return s.Acked == 0 }, // a job that was never written whole
+	}, {
+		Bug: silent, system: "beanstalkd", trigger: []step{{kinds: "pause", on: faults.Consumer}}, causes: "drain/message-stranded",
+		evidence: func(s sighting) bool { return s.At <= s.last().To && strings.Contains(s.Detail, "not delivered again") },
 	}}
 }
 

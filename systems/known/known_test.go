@@ -64,6 +64,26 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 	}
 }
 
+func TestASilentConsumerOfBeanstalkdExplainsOnlyItsOwnJobs(t *testing.T) {
+	const held = "it was not finished, and not delivered again"
+	for name, c := range map[string]struct {
+		paused, detail string
+		at             int64
+	}{
+		"":                          {"consumer-handover-1", held, 2 * minute},
+		"a paused broker":           {"broker-1", held, 2 * minute},
+		"a job that nobody has got": {"consumer-handover-1", "it was not delivered", 2 * minute},
+		"after the pause":           {"consumer-handover-1", held, 4 * minute},
+	} {
+		pause := Fault{Fault: faults.Fault{Kind: faults.Pause, Target: c.paused}, From: minute, To: 3 * minute}
+		r := Run{Target: target.Target{Kind: "beanstalkd"}, Faults: []Fault{pause}}
+		bug, _ := r.Match([]Violation{{Property: "drain", Code: "message-stranded", Detail: c.detail, At: c.at}})
+		if (bug.ID == "beanstalkd-silent-consumer") != (name == "") {
+			t.Errorf("%q matches %q", name, bug.ID)
+		}
+	}
+}
+
 func TestStaticBugsAreDocumentedAndNameRealCauses(t *testing.T) {
 	read := func(page string) string {
 		text, err := os.ReadFile("../../" + page)

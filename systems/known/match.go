@@ -1,6 +1,7 @@
 package known
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -51,9 +52,10 @@ type signature struct {
 	evidence func(sighting) bool
 }
 
-// step is one fault of a trigger, on a broker.
+// step is one fault of a trigger.
 type step struct {
 	kinds  string        // the kinds that qualify, as words of the form KIND or KIND/ACTION
+	on     faults.Role   // the role of its target; a broker if empty
 	during bool          // it begins while the trigger's first fault is active
 	after  time.Duration // longest time since the end of the previous step; 0 means any
 }
@@ -126,7 +128,7 @@ func (s signature) explains(seen sighting, later []Fault) bool {
 
 func (s step) admits(f Fault, before []Fault) bool {
 	role, _ := faults.TargetRole(f.Target)
-	return lists(s.kinds, string(f.Kind), f.Action) && role == faults.Broker &&
+	return lists(s.kinds, string(f.Kind), f.Action) && role == cmp.Or(s.on, faults.Broker) &&
 		(!s.during || f.From <= before[0].To) && (s.after == 0 || f.From-before[len(before)-1].To <= int64(s.after))
 }
 

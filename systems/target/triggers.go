@@ -28,6 +28,9 @@ type Trigger struct {
 	concerns func(Target) bool // nil for every target of the kind
 }
 
+// PausedConsumer stands in Trigger.Parts for the episode that pauses a consumer.
+const PausedConsumer = "paused-consumer"
+
 const endsBroker = "kill stop power-loss"
 
 // Triggers returns the triggers of the known bugs that the target can have. A bug may have several.
@@ -211,6 +214,9 @@ func beanstalkdTriggers() []Trigger {
 	}, {
 		Bug: "beanstalkd-536", Reason: "No write fails, because beanstalkd then turns its binlog off and goes on acknowledging.",
 		Parts: []string{"failing-writes"}, Faults: "disk-full disk-write-short file-error", Trials: "file-error|disk-write-short|disk-full write binlog.*",
+	}, {
+		Bug: "beanstalkd-silent-consumer", Reason: "No consumer is paused, because beanstalkd then keeps its jobs reserved beyond their time to run.",
+		Parts: []string{PausedConsumer},
 	}, {
 		Bug: "beanstalkd-477", Reason: "No sync fails, because beanstalkd ignores that.",
 		Parts: []string{"failing-syncs"}, Faults: "fsync-error", Trials: "fsync-error",
