@@ -3,6 +3,7 @@ package systems_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"net"
@@ -33,8 +34,29 @@ type servers struct {
 	processes []*exec.Cmd
 }
 
-// startServers starts a system in a new directory. The caller must stop it.
+// startServers starts a system in a new directory. The caller must stop it. A new cluster of NATS
+// occasionally never creates the channel, so servers that are not set up in time are replaced.
 func startServers(b *testing.B, s side, nodes int) *servers {
+	const mostStarts = 3
+	within := 20 * time.Second
+	if s.jvm {
+		within = 3 * time.Minute
+	}
+	for start := 1; ; start++ {
+		c := launchServers(b, s, nodes)
+		ctx, cancel := context.WithTimeout(c.ctx, within)
+		err := c.createTopic(ctx)
+		cancel()
+		if err == nil || start == mostStarts {
+			check(b, err)
+			return c
+		}
+		fmt.Printf("%s: starting new servers: %v\n", b.Name(), err)
+		c.stop()
+	}
+}
+
+func launchServers(b *testing.B, s side, nodes int) *servers {
 	system, err := catalog.Open(target.Target{Kind: s.kind, Nodes: nodes, Settings: s.settings, Flags: s.flags}.Complete())
 	check(b, err)
 	c := &servers{side: s, b: b, system: system, at: systems.Site{Program: s.program, Dir: b.TempDir()}}
@@ -49,7 +71,6 @@ func startServers(b *testing.B, s side, nodes int) *servers {
 	}
 	check(b, system.Prepare(c.ctx, c.at))
 	c.launch()
-	c.createTopic()
 	return c
 }
 
@@ -119,24 +140,28 @@ func withServerFlags(args []string) []string {
 }
 
 // createTopic waits until all nodes are ready, and creates the topic and its channel.
-func (c *servers) createTopic() {
+func (c *servers) createTopic(ctx context.Context) error {
 	for _, n := range c.at.Nodes {
-		if c.create != nil {
-			c.retry("create the topic", func() error { return c.create(c.ctx, n) })
-			continue
-		}
-		c.retry("wait for a node", func() error {
-			if ready, why := c.system.Ready(c.ctx, n); !ready {
+		err := c.retryWithin(ctx, "wait for a node", func() error {
+			if c.create != nil {
+				return c.create(ctx, n)
+			}
+			if ready, why := c.system.Ready(ctx, n); !ready {
 				return fmt.Errorf("it is not ready: %v", why)
 			}
 			return nil
 		})
-	}
-	if c.create == nil {
-		for _, channel := range []string{"", "ch"} {
-			c.retry("create the topic", func() error { return c.system.Create(c.ctx, c.at.Nodes[0], "t", channel) })
+		if err != nil {
+			return err
 		}
 	}
+	if c.create != nil {
+		return nil
+	}
+	create := func(channel string) error {
+		return c.retryWithin(ctx, "create the topic", func() error { return c.system.Create(ctx, c.at.Nodes[0], "t", channel) })
+	}
+	return errors.Join(create(""), create("ch"))
 }
 
 // findLeader returns the topic's leader, and another node if there is one.
@@ -155,13 +180,18 @@ func (c *servers) findLeader() (leader, follower systems.Node) {
 }
 
 func (c *servers) retry(what string, attempt func() error) {
+	check(c.b, c.retryWithin(c.ctx, what, attempt))
+}
+
+func (c *servers) retryWithin(ctx context.Context, what string, attempt func() error) error {
 	for err := attempt(); err != nil; err = attempt() {
 		select {
 		case <-time.After(10 * time.Millisecond):
-		case <-c.ctx.Done():
-			c.b.Fatalf("%s: %s: %v", c.kind, what, err)
+		case <-ctx.Done():
+			return fmt.Errorf("%s: %s: %w", c.kind, what, err)
 		}
 	}
+	return nil
 }
 
 // cpuTime returns the CPU time that all servers have used.
