@@ -9,10 +9,26 @@ import (
 	"pestle/internal/testsize"
 )
 
-// Every saved failure (pestle shrink RUN --save NAME) still fails in the same way, unless
-// its file marks it as fixed. Then it must not fail.
+// Every saved failure (pestle shrink RUN --save NAME) still fails in the same way, unless its file
+// marks it as fixed. Then it must pass with the schedule with which it once failed.
 func TestRegressions(t *testing.T) {
 	testsize.Slow(t)
+	forEachRegression(t, func(t *testing.T, r shrink.Regression) {
+		if r.Fixed {
+			checkSavedSchedule(t, r)
+		} else {
+			checkManySchedules(t, r)
+		}
+	})
+}
+
+// A change of the code alters the schedule that a seed gives, so a bug may return with another seed.
+func TestRegressionsWithOtherSchedules(t *testing.T) {
+	testsize.Full(t)
+	forEachRegression(t, checkManySchedules)
+}
+
+func forEachRegression(t *testing.T, check func(*testing.T, shrink.Regression)) {
 	paths, err := filepath.Glob("testdata/regressions/*.json")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("no regressions, error %v", err)
@@ -23,15 +39,13 @@ func TestRegressions(t *testing.T) {
 			t.Error(err)
 			continue
 		}
-		t.Run(strings.TrimSuffix(filepath.Base(path), ".json"), func(t *testing.T) {
-			if r.Fixed && testsize.Pick(true, false) {
-				checkSavedSchedule(t, r)
-				return
-			}
-			if err := r.Check(t.Context(), shrink.Simulate); err != nil {
-				t.Errorf("%s: %v\n%s", path, err, r.Plan.Timetable())
-			}
-		})
+		t.Run(strings.TrimSuffix(filepath.Base(path), ".json"), func(t *testing.T) { check(t, r) })
+	}
+}
+
+func checkManySchedules(t *testing.T, r shrink.Regression) {
+	if err := r.Check(t.Context(), shrink.Simulate); err != nil {
+		t.Errorf("%v\n%s", err, r.Plan.Timetable())
 	}
 }
 
