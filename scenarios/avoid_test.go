@@ -132,7 +132,7 @@ func TestAvoidLeavesOutKnownBugsInAnyScenario(t *testing.T) {
 }
 
 func TestStaticTriggersNameRealPartsFaultsAndTrials(t *testing.T) {
-	parts := slices.Concat(partNames(), secondBlows(), []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal})
+	parts := slices.Concat(partNames(), secondBlows(), []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal, target.PausedConsumer})
 	for _, kind := range target.Kinds() {
 		for _, trigger := range target.TriggersOf(kind.Name) {
 			if wrong := without(trigger.Parts, parts...); len(wrong) > 0 || len(trigger.Reason) > maxReason {

@@ -221,7 +221,7 @@ func (s *sideClients) Ask(broker string, r generator.Request, answered func(gene
 		http: &simhttp.Request{Method: r.Method, Target: r.Target, Header: r.Header, Body: r.Body}, broker: s.world.process(broker),
 		answered: func(response simhttp.Response) {
 			// The model bounds the age of a member's state. A new node is not ready for clients until it has caught up.
-			if r.Method == "GET" && s.brokerOf(s.world.process(broker)).isCatchingUpToJoin() {
+			if r.IsGet() && s.brokerOf(s.world.process(broker)).isCatchingUpToJoin() {
 				response = simhttp.Response{Status: generator.NoResponse}
 			}
 			s.answer(id, generator.Response(response))

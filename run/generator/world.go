@@ -40,6 +40,9 @@ type Request struct {
 	AbandonAfter int64
 }
 
+// IsGet reports whether the request has the method GET.
+func (r Request) IsGet() bool { return r.Method == get }
+
 // Response is an HTTP response.
 type Response struct {
 	Status int // an HTTP status, NoResponse or NotSent
