@@ -29,9 +29,13 @@ var codecs = map[string]codec{
 	"lz4": {kafka.Lz4, kgo.Lz4Compression()}, "zstd": {kafka.Zstd, kgo.ZstdCompression()},
 }
 
+const transactionalBatch = 1 << 4 // a bit of a batch's attributes
+
+// Kafka 4 and Redpanda both accept these versions of a request.
 const (
-	transactionalBatch = 1 << 4 // a bit of a batch's attributes
-	plainProduce       = 9      // the version of a Produce request outside the newer transaction protocol
+	plainProduce           = 7 // outside the newer transaction protocol
+	initProducerVersion    = 1
+	findCoordinatorVersion = 2
 )
 
 // encode completes a batch, whose producer and first sequence number are set, with the messages.

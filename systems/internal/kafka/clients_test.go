@@ -71,6 +71,21 @@ func TestIdempotentRetriesStoreNothing(t *testing.T) {
 	}
 }
 
+// The limits are those of src/v/kafka/server/handlers in Redpanda's source.
+func TestIdempotentProducersUseOnlyVersionsThatRedpandaHas(t *testing.T) {
+	cluster, nodes := fake(t)
+	newest := map[kmsg.Key]int16{kmsg.Produce: 7, kmsg.InitProducerID: 1}
+	for key, version := range newest {
+		cluster.ControlKey(int16(key), func(r kmsg.Request) (kmsg.Response, error, bool) {
+			if r.GetVersion() > version {
+				t.Errorf("%s has version %d, but Redpanda stops at %d", key.Name(), r.GetVersion(), version)
+			}
+			return nil, nil, false
+		})
+	}
+	connectWith(t, withSettings(), nodes, workload.ClientConfig{Name: "producer-1", Idempotent: true}).publish(1)
+}
+
 func TestEveryProducerCompresses(t *testing.T) {
 	for name, codec := range codecs {
 		for _, kind := range []string{"plain", "idempotent", "transactional"} {

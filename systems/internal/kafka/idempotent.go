@@ -111,7 +111,7 @@ func (p *idempotent) register(ctx context.Context) error {
 		return nil
 	}
 	request := kmsg.NewPtrInitProducerIDRequest()
-	request.Version = 3
+	request.Version = initProducerVersion
 	answer, err := p.askAny(ctx, request)
 	if err != nil {
 		return err

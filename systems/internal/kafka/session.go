@@ -112,7 +112,7 @@ func (s *session) findCoordinator(ctx context.Context, kind int8, key string) er
 		return nil
 	}
 	request := kmsg.NewPtrFindCoordinatorRequest()
-	request.Version, request.CoordinatorKey, request.CoordinatorType = 3, key, kind
+	request.Version, request.CoordinatorKey, request.CoordinatorType = findCoordinatorVersion, key, kind
 	answer, err := s.askAny(ctx, request)
 	if err != nil {
 		return err

@@ -209,7 +209,7 @@ func (t *transactor) register(ctx context.Context) error {
 	_, level := levelsOf(versions, "transaction.version") // a cluster in an upgrade has not raised it yet
 	t.newer, t.markerVersion = level >= newTransactions, min(newMarker, highestVersion(versions, kmsg.WriteTxnMarkers))
 	request := kmsg.NewPtrInitProducerIDRequest()
-	request.Version, request.TransactionalID, request.TransactionTimeoutMillis = 3, &t.id, int32(transactionTimeout.Milliseconds())
+	request.Version, request.TransactionalID, request.TransactionTimeoutMillis = initProducerVersion, &t.id, int32(transactionTimeout.Milliseconds())
 	if answer, err = t.coordinate(ctx, request); err != nil {
 		return err
 	}
