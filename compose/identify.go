@@ -49,6 +49,7 @@ func PullImages(ctx context.Context, plan scenarios.Plan, progress func(string))
 	if err != nil {
 		return projectError(plan, err)
 	}
+	c.ApplyDefaultPlatform(ctx)
 	engine, err := Connect(ctx)
 	if err != nil {
 		return projectError(plan, err)

@@ -25,7 +25,9 @@ func ProjectOf(ctx context.Context, plan scenarios.Plan) (*Project, error) {
 		name := plan.Target.Running[i].Service
 		var files []object
 		for _, path := range slices.Sorted(maps.Keys(r.Files)) {
-			files, configs[name+path] = append(files, object{"source": name + path, "target": path}), object{"content": r.Files[path]}
+			// Kafka's image copies a file with its mode, and then appends to the copy.
+			files = append(files, object{"source": name + path, "target": path, "mode": "0644"})
+			configs[name+path] = object{"content": r.Files[path]}
 		}
 		services[name] = object{
 			"image": plan.Target.Image, "hostname": name, "entrypoint": r.Entrypoint, "command": r.Command, "environment": r.Env, "user": r.User,

@@ -47,9 +47,13 @@ const platformVariable = "DOCKER_DEFAULT_PLATFORM"
 
 // ApplyDefaultPlatform writes the user's default platform into the services. The commands that make
 // the copy do not get that variable, because Pestle's own containers have the engine's platform.
-func (p *Project) ApplyDefaultPlatform(ctx context.Context) {
-	platform, _ := p.Variable(ctx, platformVariable)
-	for _, s := range p.Services {
+// The brokers of target.image name none: like the probe for the release, they take the image that the engine has.
+func (c *Copy) ApplyDefaultPlatform(ctx context.Context) {
+	if c.plan.Target.Image != "" {
+		return
+	}
+	platform, _ := c.Variable(ctx, platformVariable)
+	for _, s := range c.Services {
 		if platform != "" && !s.has("platform") {
 			s.keys["platform"] = platform
 		}
@@ -72,9 +76,13 @@ func (c *Copy) Pull(ctx context.Context, missing []*Service) error {
 	return nil
 }
 
-// PullImage pulls the image of a target.
+// PullImage pulls the image of a target, for the user's default platform.
 func PullImage(ctx context.Context, image string) error {
-	if err := apply(ctx, "pestle", object{"services": object{"broker": object{"image": image}}}, nil, "pull", "--quiet"); err != nil {
+	broker := object{"image": image}
+	if platform := os.Getenv(platformVariable); platform != "" {
+		broker["platform"] = platform
+	}
+	if err := apply(ctx, "pestle", object{"services": object{"broker": broker}}, nil, "pull", "--quiet"); err != nil {
 		return fmt.Errorf("the engine does not have %s, and could not pull it: %w; correct its name, or pull or build it", image, err)
 	}
 	return nil

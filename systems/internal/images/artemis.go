@@ -65,5 +65,6 @@ func artemisRecipe(t target.Target, _ systems.Node, _ systems.Site) (Recipe, err
 	}
 	return Recipe{Data: "/var/lib/artemis-instance", Env: map[string]string{
 		"ANONYMOUS_LOGIN": "true", "EXTRA_ARGS": strings.Join(append([]string{"--no-web", "--no-autotune"}, t.Flags...), " "),
+		"JAVA_ARGS_APPEND": "-Dbrokerconfig.maxDiskUsage=100", // or the other files on the engine's disk could block the producers
 	}}, nil
 }

@@ -232,7 +232,7 @@ func kafkaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, erro
 	}
 	at.Dir = "/var/lib/kafka/data" // the volume of Apache's and Confluent's images
 	o := options{}.addLines(kafka.New(t).Configuration(n, at))
-	r, prefix := Recipe{Data: at.Dir, Env: map[string]string{"CLUSTER_ID": clusterID}}, "KAFKA_"
+	r, prefix := Recipe{Data: at.Dir, Env: map[string]string{"CLUSTER_ID": clusterID}, Files: kafkaLogging()}, "KAFKA_"
 	if isBitnami(t.Image) {
 		r, prefix = bitnamiKafka(t, o, at), "KAFKA_CFG_"
 	} else if repository(t.Image) == "cp-server" {
@@ -251,6 +251,26 @@ func kafkaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, erro
 		r.Env[prefix+strings.NewReplacer(".", "_", "_", "__", "-", "___").Replace(strings.ToUpper(key))] = o.get(key)
 	}
 	return r, nil
+}
+
+// kafkaLogging returns the files that send all of Kafka's loggers to the container's output. Apache's image
+// prefers them to its own, with which the controller and the log cleaner write only to files in the container.
+// Kafka 4 reads the first, and Kafka 3 the second.
+func kafkaLogging() map[string]string {
+	return map[string]string{
+		"/mnt/shared/config/log4j2.yaml": `Configuration:
+  Appenders:
+    Console: {name: STDOUT, PatternLayout: {pattern: "[%d] %p %m (%c)%n"}}
+  Loggers:
+    Root: {level: INFO, AppenderRef: [{ref: STDOUT}]}
+    Logger: [{name: kafka, level: INFO}]
+`,
+		"/mnt/shared/config/log4j.properties": `log4j.rootLogger=INFO, stdout
+log4j.appender.stdout=org.apache.log4j.ConsoleAppender
+log4j.appender.stdout.layout=org.apache.log4j.PatternLayout
+log4j.appender.stdout.layout.ConversionPattern=[%d] %p %m (%c)%n
+`,
+	}
 }
 
 // bitnamiKafka returns the variables that Bitnami's entry script needs, and adapts the properties to

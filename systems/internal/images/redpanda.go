@@ -9,6 +9,7 @@ import (
 
 	"pestle/internal/form"
 	"pestle/systems"
+	"pestle/systems/internal/kafka"
 	"pestle/systems/target"
 )
 
@@ -143,6 +144,7 @@ func redpandaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, e
 	if n.Number > 1 {
 		command = append(command, "--seeds="+at.Nodes[0].Peer)
 	}
-	files := map[string]string{"/etc/redpanda/.bootstrap.yaml": redpandaBootstrap}
+	largestBatch := options{}.addLines(kafka.New(t).Configuration(n, at)).get("message.max.bytes")
+	files := map[string]string{"/etc/redpanda/.bootstrap.yaml": redpandaBootstrap + "kafka_batch_max_bytes: " + largestBatch + "\n"}
 	return Recipe{Command: append(command, t.Flags...), Files: files, Data: "/var/lib/redpanda/data"}, nil
 }
