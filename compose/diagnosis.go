@@ -43,7 +43,7 @@ type KindHere struct {
 }
 
 // Diagnose tests the prerequisites of a run in Docker: the engine, the binary, the image, a
-// network, one sidecar container for network faults, and one disk. It removes everything it created
+// network, one sidecar container for network faults, and one disk that the engine mounts. It removes everything it created
 // before returning. An error means that runs in Docker are not possible here; the Diagnosis
 // then holds the results so far.
 func Diagnose(ctx context.Context, o Options) (d Diagnosis, err error) {
@@ -101,6 +101,9 @@ func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 		return fmt.Errorf("start a network agent: %w; its log ends: %s", err, words)
 	}
 	held, err := h.objects.startDisks(ctx, []holder.Layers{{Faults: true}}, "")
+	if err == nil {
+		err = h.objects.tryMount(ctx, held.options[0])
+	}
 	d.NoDiskFaults = held.noFaults
 	if err != nil {
 		d.NoDisks, d.NoDiskFaults = err.Error(), lacksLoopDevices(err)

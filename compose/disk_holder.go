@@ -68,8 +68,8 @@ func (o *runObjects) startHolder(ctx context.Context, copies string) (volume str
 	if copies != "" {
 		host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: copies, Target: holder.Copies})
 	}
-	host.SecurityOpt = append(host.SecurityOpt, "apparmor=unconfined") // the default profile forbids mounts
-	host.LogConfig = container.LogConfig{Type: "none"}                 // its output is its answers
+	host.SecurityOpt = append(host.SecurityOpt, "apparmor=unconfined", "label=disable") // AppArmor's default profile forbids mounts, and SELinux's also loop devices
+	host.LogConfig = container.LogConfig{Type: "none"}                                  // its output is its answers
 	config := &container.Config{Image: o.image, Cmd: []string{InsideCommand, disksTask}, Labels: o.labels, OpenStdin: true}
 	made, err := o.engine.api.ContainerCreate(ctx, config, host, nil, nil, o.name(disksName))
 	if err == nil {
@@ -87,6 +87,20 @@ func (o *runObjects) startHolder(ctx context.Context, copies string) (volume str
 		return "", errors.New("the engine does not say where it keeps a volume")
 	}
 	return seen.Mounts[at].Source, nil
+}
+
+// tryMount has the engine mount a disk, in a container that ends at once.
+func (o *runObjects) tryMount(ctx context.Context, options map[string]string) error {
+	const name = "trial.disk"
+	disk := mount.Mount{Type: mount.TypeVolume, Source: o.name(name), Target: holder.Dir, VolumeOptions: &mount.VolumeOptions{
+		Labels: o.labels, DriverConfig: &mount.Driver{Name: "local", Options: options},
+	}}
+	host := o.hardened(container.HostConfig{NetworkMode: "none", Mounts: []mount.Mount{disk}})
+	made, err := o.engine.api.ContainerCreate(ctx, &container.Config{Image: o.image, Cmd: []string{"--version"}, Labels: o.labels}, host, nil, nil, o.name(name))
+	if err != nil {
+		return err
+	}
+	return o.engine.start(ctx, made.ID)
 }
 
 // dialHolder connects to the container that holds the disks.

@@ -34,6 +34,9 @@ const authDir = "auth"
 var projectAgent = []string{"agent", "--subnet=0.0.0.0/0", "--gateway=0.0.0.0"}
 
 func projectError(plan scenarios.Plan, err error) error {
+	if err != nil && strings.Contains(err.Error(), "failed to mount local volume") && plan.Compose.Allows(scenarios.AllowPowerLoss) {
+		return setup.Error(setup.Target, err, "The engine cannot mount the disks that lose power. Check it with pestle doctor, or remove power-loss from compose.allow.")
+	}
 	if plan.Target.Image != "" {
 		return imageError(err)
 	}

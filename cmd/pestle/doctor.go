@@ -24,9 +24,9 @@ current Docker context), starts one container and checks which faults the kernel
 supports. A run skips any fault that cannot be injected here, which makes the
 run inconclusive.
 
-It also looks for Compose 2 or later, and creates one disk in a container
-with CAP_SYS_ADMIN, as power losses and disk faults do. The engine may be
-in a virtual machine (Docker Desktop) or on another machine.
+It also looks for Compose 2 or later, creates one disk in a container with
+CAP_SYS_ADMIN and has the engine mount it, as power losses and disk faults do.
+The engine may be in a virtual machine (Docker Desktop) or on another machine.
 
 With --world vm, doctor instead looks for QEMU and the kernel, boots two guests
 that sleep 10,000 times each, and checks that both woke at the same instants.

@@ -34,3 +34,6 @@ func NewPlaceholder(string) (*os.File, error) { return nil, errors.ErrUnsupporte
 
 // Available reports false.
 func Available() bool { return false }
+
+// Link needs Linux.
+func Link(string, string) error { return errors.ErrUnsupported }

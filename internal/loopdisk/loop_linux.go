@@ -37,8 +37,26 @@ func NewPlaceholder(dir string) (*os.File, error) {
 	return attach(image)
 }
 
-// attach returns a new loop device for a file. The device has the same path on the engine's machine.
-// It is released when it is closed and nothing has it mounted.
+// Link creates a file by which a process with another /dev can mount a device. That is a node of the device,
+// because the /dev of an engine in a container lacks the devices that are newer than the container. Where a
+// node cannot be opened, as on a file system with nodev, it is a symbolic link.
+func Link(device, link string) error {
+	var found unix.Stat_t
+	if err := unix.Stat(device, &found); err != nil {
+		return fmt.Errorf("look up %s: %w", device, err)
+	}
+	if unix.Mknod(link, unix.S_IFBLK|0o600, int(found.Rdev)) == nil {
+		if node, err := os.Open(link); err == nil {
+			return node.Close()
+		}
+		if err := os.Remove(link); err != nil {
+			return err
+		}
+	}
+	return os.Symlink(device, link)
+}
+
+// attach returns a new loop device for a file. It is released when it is closed and nothing has it mounted.
 func attach(image *os.File) (*os.File, error) {
 	const tries = 100
 	control, err := os.OpenFile(controlPath, os.O_RDWR, 0)

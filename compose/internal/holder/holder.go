@@ -37,7 +37,7 @@ const (
 // blocks one of its file operations.
 const ReleaseSignal = syscall.Signal(10) // SIGUSR1 on Linux, whatever system sends it
 
-// Link returns the symbolic link to a disk's current device, given a path of the volume at Dir.
+// Link returns the file that stands for a disk's current device (see loopdisk.Link), given a path of the volume at Dir.
 func Link(volume string, disk int) string { return filepath.Join(volume, strconv.Itoa(disk)+".device") }
 
 // Layers describes a new disk.

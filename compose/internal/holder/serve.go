@@ -2,7 +2,6 @@ package holder
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/rpc"
@@ -17,6 +16,7 @@ import (
 
 	"pestle/faults"
 	"pestle/faults/disk"
+	"pestle/internal/loopdisk"
 	"pestle/internal/ondisk"
 	"pestle/run/inject"
 )
@@ -80,7 +80,10 @@ func (s *service) with(r Request, step func(*inject.Volume) error) error {
 func (s *service) link(number int, v *inject.Volume) error {
 	device, _ := v.Device()
 	link := Link(s.dir, number)
-	return errors.Join(os.Symlink(device, link+".new"), os.Rename(link+".new", link))
+	if err := loopdisk.Link(device, link+".new"); err != nil {
+		return err
+	}
+	return os.Rename(link+".new", link)
 }
 
 func (s *service) Add(l Layers, added *Added) error {
