@@ -191,6 +191,13 @@ func kafkaBugs() []signature {
 			retained, err := time.ParseDuration(match[1] + "ms")
 			return err == nil && int64(retained) < away.To-away.From && strings.Contains(s.Detail, "replica on "+away.Target+" ")
 		},
+	}, {
+		Bug:    Bug{"kafka-20314", "the image kafka-native crashes at about one start in fifty", "https://issues.apache.org/jira/browse/KAFKA-20314", "kafka"},
+		system: "kafka", trigger: []step{{kinds: down + " rolling-restart"}}, causes: "comes-back/broker-crashed comes-back/broker-exited",
+		evidence: func(s sighting) bool {
+			broker, _, _ := strings.Cut(s.Detail, " ")
+			return strings.Contains(s.Logs[broker], "SegfaultHandler caught a segfault") && strings.Contains(s.Logs[broker], "Pwd.getpwuid")
+		},
 	}}
 }
 

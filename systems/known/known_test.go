@@ -27,6 +27,7 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 		{"rabbitmq-17504", "upgrade remove admin/enable-feature-flags", "no-data-loss/acked-message-lost", "{rabbit_fifo_v3,update_consumer"},
 		{"rabbitmq-15725", "topics/create kill", "admin-calls/call-failed", "was not found on this node. Starting member as a new one"},
 		{"kafka-tombstones", "kill", "last-value/deleted-key-present", ""},
+		{"kafka-20314", "kill", "comes-back/broker-exited", "[ [ SegfaultHandler caught a segfault in thread 0x1 ] ]\ncom.oracle.svm.core.posix.headers.Pwd.getpwuid(Pwd.java)"},
 		{"redis-failed-sync", "fsync-error power-loss", "comes-back/broker-exited", "Bad file format"},
 		{"redis-torn-write", "power-loss", "comes-back/broker-exited", "Bad file format"},
 		{"beanstalkd-536", "disk-write-short kill", "no-data-loss/acked-message-lost", "file.c:1 in filewrite"},

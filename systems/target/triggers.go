@@ -169,6 +169,9 @@ func kafkaTriggers() []Trigger {
 	}, {
 		Bug: "kafka-removed-replica", Reason: "No side topic moves its replicas, because Kafka can elect a broker that has just lost its replica and got an empty one.",
 		Topics: "operation!=reassign|scale", concerns: func(t Target) bool { return isCluster(t) && !t.isBefore("4.0.0") },
+	}, {
+		Bug: "kafka-20314", Reason: "No broker restarts, because the image kafka-native crashes at about one start in fifty. Test apache/kafka instead.",
+		Parts: strings.Fields(endsBroker), Faults: endsBroker + " rolling-restart", concerns: func(t Target) bool { return strings.Contains(t.Image, "kafka-native") },
 	}}
 }
 
