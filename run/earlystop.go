@@ -26,6 +26,17 @@ func (m *Machine) mayMissStop(p *process) bool {
 	return m.waits.slowStarts && starting && !usersOwn && !m.timedOut(p.startedAt, handlerWithin)
 }
 
+// repeatsStop asks p to stop once more if its container was not ready at the first request, and has since become
+// ready or used up its time. An entry script may have had no handler even after handlerWithin. It reports whether it did.
+func (m *Machine) repeatsStop(p *process) bool {
+	if !p.stopMayBeLost || !p.ready && !m.timedOut(p.since, stopWithin) {
+		return false
+	}
+	p.stopMayBeLost = false
+	m.end(p, InOrder)
+	return true
+}
+
 // withholdsStop reports whether any stop is waiting for its target.
 func (m *Machine) withholdsStop() bool {
 	return slices.ContainsFunc(m.actions, func(a *action) bool { return a.withheld })

@@ -43,6 +43,21 @@ func TestAContainerThatIgnoresAWithheldStopStillFails(t *testing.T) {
 	})
 }
 
+func TestAStopThatAnEntryScriptMayHaveDiscardedIsRepeatedOnce(t *testing.T) {
+	for name, rest := range map[string][]script{
+		"the broker becomes ready": {{15_000, "ready broker-1", "ready broker-1, stop broker-1"}, {34_900, "-", ""}, {35_000, "-", history.NoteAbsent + " broker-1, kill broker-1"}},
+		"it is still starting":     {{31_010, "-", "stop broker-1"}, {51_000, "-", ""}, {51_010, "-", history.NoteAbsent + " broker-1, kill broker-1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			plan := planOf(at(1000, faults.Kill, "broker-1", 0), at(2000, faults.Stop, "broker-1", 0))
+			plan.Phases.Chaos = minute
+			m := bootedWith(t, Config{Plan: plan, SlowStarts: true})
+			play(t, m, []script{{1000, "-", "impose kill"}, {1010, "exited broker-1 killed", "restarted broker-1, start broker-1"}, {2000, "-", ""}, {11_010, "-", "impose stop"}})
+			play(t, m, rest)
+		})
+	}
+}
+
 func TestAWithheldStopOutlastsACrashOfItsTarget(t *testing.T) {
 	plan := planOf(at(1000, faults.Kill, "broker-1", 0), at(2000, faults.Stop, "broker-1", 0))
 	m := bootedWith(t, Config{Plan: plan, SlowStarts: true})

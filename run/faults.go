@@ -170,6 +170,7 @@ func (m *Machine) impose(a *action) {
 		by := Killed
 		if a.fault.Kind == faults.Stop {
 			by = InOrder
+			a.on.stopMayBeLost = m.waits.slowStarts && a.on.Role == faults.Broker && !a.on.ready
 		}
 		a.on.expect(by, m.activeTime())
 	}

@@ -26,6 +26,7 @@ type process struct {
 	hindered     bool  // the latest start came while another fault was active on the process
 
 	// The remaining fields describe brokers.
+	stopMayBeLost  bool   // a fault has stopped the broker's container before it was ready
 	metFailingDisk bool   // disk operations may have failed during the latest start
 	member         bool   // in the cluster; false for a new broker that has not joined and for a replaced or wiped one
 	givenUp        bool   // the run no longer waits for the broker to come back
@@ -79,6 +80,7 @@ func (m *Machine) start(p *process) {
 		m.note(history.NoteRestarted, p, "")
 	}
 	p.runs, p.delay, p.rebooting = p.program, delay{}, false
+	p.stopMayBeLost = false
 	p.hindered = slices.ContainsFunc(m.actions, func(a *action) bool { return a.on == p && !a.spec.Ends })
 	p.metFailingDisk = m.diskFails(p)
 	traced := m.watchStart(p)
@@ -279,7 +281,7 @@ func (m *Machine) supervise(p *process) {
 			m.start(p)
 		}
 	case p.asked && p.by == InOrder:
-		if !m.timedOut(p.since, stopWithin) {
+		if m.repeatsStop(p) || !m.timedOut(p.since, stopWithin) {
 			return
 		}
 		switch {
