@@ -144,6 +144,7 @@ type stage struct {
 	done      func() bool
 	timeout   int64  // timeout in ns; 0 means none
 	onTimeout func() // called if the stage times out; may be nil
+	awaits    string // for Progress.Waiting, what a stage with a timeout waits for; "" if its length is no news
 }
 
 // timetable lists the stages of a run.

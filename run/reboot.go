@@ -47,16 +47,17 @@ func (m *Machine) rebooted() bool {
 func (m *Machine) createStages() []stage {
 	created := func() bool { return m.created }
 	timeout := createWithin + fillEach*m.plan.Workload.Neighbours.Backlog
+	awaits := "the brokers to create the topic " + m.plan.Workload.Topic
 	again := false
 	once := func() bool { return !again }
 	return []stage{
-		{skip: m.plan.Target.Absent, enter: m.create, done: created, timeout: timeout, onTimeout: func() {
+		{skip: m.plan.Target.Absent, enter: m.create, done: created, timeout: timeout, awaits: awaits, onTimeout: func() {
 			again = m.restartCluster("the cluster did not create topic " + m.plan.Workload.Topic + " and its channels")
 			if !again {
 				m.createTimedOut()
 			}
 		}},
 		{skip: once, done: m.rebooted},
-		{skip: once, done: created, timeout: timeout, onTimeout: m.createTimedOut},
+		{skip: once, done: created, timeout: timeout, awaits: awaits, onTimeout: m.createTimedOut},
 	}
 }

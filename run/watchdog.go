@@ -102,8 +102,11 @@ func (m *Machine) waiting() string {
 	if m.outage.overdue && !m.Over() {
 		return m.describeOutage()
 	}
-	if m.stage < 0 || m.Over() || m.stages[m.stage].timeout > 0 || m.activeTime() < m.watchdog.since+mentionAfter {
+	if m.stage < 0 || m.Over() || m.activeTime() < m.watchdog.since+mentionAfter {
 		return ""
+	}
+	if s := m.stages[m.stage]; s.timeout > 0 {
+		return s.awaits
 	}
 	return m.awaited()
 }

@@ -64,25 +64,5 @@ func checkLogin(ctx context.Context, t target.Target, n systems.Node) error {
 	return err
 }
 
-// awaitRunning waits for the brokers of target.running, if the host has only just started them. The
-// checks of an existing cluster follow, and report a broker that is still not ready.
-func (l *runner) awaitRunning(ctx context.Context) error {
-	for _, n := range l.nodes {
-		err := l.runtime.AwaitBroker(ctx, func(ctx context.Context) error {
-			if err := checkLogin(ctx, l.Plan.Target, n); err != nil {
-				return err
-			}
-			if ready, _ := l.system.Ready(ctx, n); !ready {
-				return errNotReady
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // loginWithin is how long a run keeps trying a broker that should be running already.
 const loginWithin = 3 * time.Second

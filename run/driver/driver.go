@@ -232,7 +232,11 @@ func runRevealed(ctx context.Context, o Options) (Outcome, error) {
 		if interrupted {
 			err = nil
 		}
-		return Outcome{Interrupted: interrupted, Privileged: runclock.Read().Privileged}, errors.Join(err, l.Host.Close(), l.files.close(), l.closeDesk())
+		out := Outcome{Interrupted: interrupted, Privileged: runclock.Read().Privileged}
+		if interrupted && l.firstStart.awaited != "" {
+			out.AddGaps(gap.Skip("the run was still waiting for " + l.firstStart.awaited))
+		}
+		return out, errors.Join(err, l.Host.Close(), l.files.close(), l.closeDesk())
 	}
 	defer l.recordLogGrowth()()
 	if runclock.Active() {
@@ -290,9 +294,6 @@ func (l *runner) prepare(ctx context.Context) error {
 		return err
 	}
 	for i := range l.Plan.Target.Running {
-		if err := AwaitConnection(ctx, l.Plan.Target, l.nodes[i], loginWithin); err != nil {
-			return err
-		}
 		if err := l.checkExternal(ctx, l.nodes[i]); err != nil {
 			return err
 		}
@@ -351,7 +352,13 @@ func (l *runner) checkExternal(ctx context.Context, n systems.Node) error {
 		return fmt.Errorf("%s at %s (target.running.%d): %w", n.Name, n.TCP, n.Number-1, err)
 	}
 	if !ready {
-		why := strings.TrimPrefix(version, "unknown: ") // if the broker did not respond, version holds the error
+		why, failed := strings.CutPrefix(version, "unknown: ") // if the broker did not respond, version holds the error
+		if !failed {
+			why = "it responds, but does not serve"
+		}
+		if len(l.nodes) > 1 {
+			why += l.surveyFormation(l.ctx, l.nodes).describe()
+		}
 		if l.Plan.Target.Image != "" {
 			return l.setupError(n.Name + " is not ready: " + why + l.startupLog(n.Name))
 		}

@@ -18,6 +18,7 @@ type firstStart struct {
 	ready     map[string]bool       // the brokers that have been ready
 	createErr atomic.Pointer[error] // why the latest attempt to create a topic or channel failed
 	rebooted  bool                  // the brokers have been started a second time
+	awaited   string                // what the run waits for before its first phase
 	refusal   string                // why the latest send was not acked
 }
 
@@ -52,7 +53,7 @@ func (l *runner) checkSetup(e history.Event) error {
 		if err := f.createErr.Load(); err != nil {
 			cause += ": " + (*err).Error()
 		}
-		return l.setupError(cause + l.startupLog(e.Target))
+		return l.setupError(cause + l.describeCluster() + l.startupLog(e.Target))
 	}
 	return nil
 }

@@ -63,6 +63,14 @@ func (s System) Leave(ctx context.Context, n systems.Node, run, channel string) 
 	return nil
 }
 
+// ViewCluster implements systems.ClusterViewer.
+func (s System) ViewCluster(ctx context.Context, n systems.Node) string {
+	if viewer, can := s.Host.(systems.ClusterViewer); can {
+		return viewer.ViewCluster(ctx, n)
+	}
+	return ""
+}
+
 // Survey implements systems.System.
 func (s System) Survey(ctx context.Context, nodes []systems.Node, run string) history.Survey {
 	found := s.Host.Survey(ctx, nodes, s.Topic)
