@@ -147,7 +147,7 @@ func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string,
 	}
 	run.Started, run.Elapsed = old.Started, old.Elapsed
 	run.ExactRepeat = old.ExactRepeat
-	run.Remedies = old.Remedies
+	run.Remedies, run.Setup = old.Remedies, old.Setup
 	run.Settings, run.Shrunk, run.Subject = old.Settings, old.Shrunk, old.Subject
 	run.World, run.Noise, run.TraceHash = old.World, old.Noise, old.TraceHash
 	run.Environment, run.Partial, run.HarnessError = old.Environment, old.Partial, old.HarnessError

@@ -37,7 +37,7 @@ func matchKnownBugs(dir string, run reports.Run, plan scenarios.Plan, verdict ch
 		run.FaultLog, _ = stored.ReadFaults(dir) // savedFaultSummary reports a damaged journal
 	}
 	seen := known.Run{
-		Target: plan.Target, Version: run.Environment.Target, Faults: times.effectiveFaults(plan, run.FaultLog),
+		Target: plan.Target.Settled(), Version: run.Environment.Target, Faults: times.effectiveFaults(plan, run.FaultLog),
 		Logs: readSystemLogs(dir), Views: lastViews(run.BrokerState), Trial: times.trial,
 	}
 	for _, p := range verdict.Properties {

@@ -26,6 +26,7 @@ import (
 	"pestle/scenarios"
 	"pestle/sim"
 	"pestle/systems"
+	"pestle/systems/target"
 )
 
 // FaultsName is the name of the file in a run directory that records the outcome of each
@@ -85,6 +86,7 @@ type worldResult struct {
 	faults      []faults.Entry
 	skipped     []subject.Gap // the parts of the plan that the run could not carry out
 	notes       []subject.Gap // what the run tested less than it seems to
+	setup       *target.Setup
 	interrupted bool
 	traceHash   string // hash of the trace; simulation only
 	vm          *reports.VM
@@ -138,6 +140,9 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	}
 	how, err := runners[o.World](ctx, plan, o, check) // plan.RunsIn refused an unknown world
 	finishSubject()
+	plan = withTwin(plan, how.setup)
+	run.Setup = how.setup
+	locateDangers(plan, run.Setup)
 	o.secrets = how.secrets
 	run.Client, err = clientProgramOf(o.Dir, err)
 	if run.Client != nil && err == nil && !how.interrupted {

@@ -45,7 +45,7 @@ func runInProcesses(ctx context.Context, plan scenarios.Plan, o Options, check *
 		}
 		return inRealTime(outcome.Privileged + " needs privileges that a traced program cannot gain")
 	case complete:
-		err = errors.Join(err, checkSaved(dir, check))
+		err = errors.Join(err, adoptTwin(plan, o, outcome.Setup, check), checkSaved(dir, check))
 	}
 	return resultOf(outcome), err
 }

@@ -34,7 +34,7 @@ func runHosted(ctx context.Context, host driver.Host, unskipped string, plan sce
 	if err != nil {
 		return worldResult{}, err
 	}
-	options := driver.Checked(check)
+	options := Judged(check, o.World)
 	options.Plan = plan
 	options.Dir = dir
 	options.Host = host
@@ -46,7 +46,7 @@ func runHosted(ctx context.Context, host driver.Host, unskipped string, plan sce
 }
 
 func resultOf(outcome driver.Outcome) worldResult {
-	how := worldResult{target: outcome.TargetVersion, faults: outcome.Faults, skipped: outcome.Gaps, notes: outcome.Notes, interrupted: outcome.Interrupted}
+	how := worldResult{target: outcome.TargetVersion, faults: outcome.Faults, skipped: outcome.Gaps, notes: outcome.Notes, interrupted: outcome.Interrupted, setup: outcome.Setup}
 	if how.skipped == nil {
 		how.skipped = gap.Skips(outcome.LeftOut)
 	}
@@ -65,7 +65,7 @@ func runInDocker(ctx context.Context, plan scenarios.Plan, o Options, check *che
 	launch.Learned = func(known []secret.Known) { secrets = known }
 	outcome, complete, err := launch.Run(ctx)
 	if complete {
-		err = errors.Join(err, checkSaved(o.Dir, check))
+		err = errors.Join(err, adoptTwin(plan, o, outcome.Setup, check), checkSaved(o.Dir, check))
 	}
 	how := resultOf(outcome)
 	how.secrets = secrets

@@ -65,7 +65,14 @@ type Checker struct {
 
 // New returns a checker for a run of the plan that cfg describes.
 func New(cfg Config) *Checker {
-	c := &Checker{cfg: cfg, lines: make(map[string]*uint64)}
+	c := new(Checker)
+	c.Restart(cfg)
+	return c
+}
+
+// Restart forgets all events, and makes the checker one for the plan that cfg describes.
+func (c *Checker) Restart(cfg Config) {
+	*c = Checker{cfg: cfg, lines: make(map[string]*uint64)}
 	c.run = newRun(&c.cfg)
 	c.early.byID = make(map[string][]int)
 	c.phantoms.early = &c.early
@@ -84,7 +91,6 @@ func New(cfg Config) *Checker {
 	for _, p := range c.properties() {
 		*p.shared = c.run
 	}
-	return c
 }
 
 // maxLost is the maximum number of gaps in the history that a verdict lists.

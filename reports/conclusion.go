@@ -129,6 +129,8 @@ func nextAfterFailure(dir string, run Run, verdict checker.Verdict) string {
 		return simulatedReplay(dir)
 	case v.Trial != "", run.FileTrial != nil:
 		return page.ReplayCommand(dir)
+	case run.blamesOwner(): // a replay would keep the recorded twin
+		return run.Command
 	case run.episodeCommand(dir, verdict) != "":
 		return run.episodeCommand(dir, verdict)
 	case v.Topic != "" && !run.isNarrowed():
@@ -158,6 +160,11 @@ func (r Run) episodeCommand(dir string, verdict checker.Verdict) string {
 
 // hasLossySetting reports whether a setting of the scenario explains the failure.
 func (r Run) hasLossySetting() bool { return r.Diagnosis != nil && len(r.Diagnosis.Remedies) > 0 }
+
+// blamesOwner reports whether the next step is to change the brokers' setup, and to run the scenario again.
+func (r Run) blamesOwner() bool {
+	return r.Diagnosis != nil && r.Diagnosis.IsOwners && !r.Setup.Replayed && !r.Shrunk && !r.isNarrowed()
+}
 
 // isNarrowed reports whether the run is a replay of a part of another.
 func (r Run) isNarrowed() bool { return strings.Contains(r.Command, " --only ") }

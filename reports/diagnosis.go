@@ -22,6 +22,7 @@ type Diagnosis struct {
 	Broker   string   // the broker that did not come back; "" for other violations
 	Log      []string // the last lines of that broker's log
 	Remedies []string // the settings that are known to lose messages, each with its remedy
+	IsOwners bool     // some of the remedies are changes to the setup of the brokers' owner
 	Doubt    string   // how the run's disk may have caused the failure; "" if it cannot have
 
 	Operations []string // the broker's last file operations up to the fault; see FileTrial.Before
@@ -38,7 +39,7 @@ func (r *Run) Explain(plan scenarios.Plan, verdict checker.Verdict, walk func(fu
 	if !failed || simulated && len(plan.Episodes) == 0 || plan.Target.Kind == "" || check.IsProperty(slug) {
 		return
 	}
-	seen := &runEvents{plan: plan, mayMissSyncs: plan.MayMissSyncs(r.World)}
+	seen := &runEvents{plan: plan, setup: r.Setup, mayMissSyncs: plan.MayMissSyncs(r.World)}
 	if seen.read(walk, r.Calls) != nil {
 		return
 	}
@@ -82,6 +83,8 @@ func underlying(verdict checker.Verdict, v examined) examined {
 // runEvents is what the explanations need of a history.
 type runEvents struct {
 	plan      scenarios.Plan
+	setup     *target.Setup // may be nil
+	evictedAt int64         // when a broker was first seen to have evicted the topic; 0 if none was
 	origin    int64
 	effective []effectiveFault
 	lives     []history.Event // the notes about the starts and ends of brokers
@@ -104,6 +107,8 @@ func (r *runEvents) read(walk func(func(*history.Event) error) error, calls map[
 		switch {
 		case e.Ev == history.Fault:
 			edges = append(edges, *e)
+		case e.Ev == history.Note && e.What == history.NoteEvicted:
+			r.evictedAt = cmp.Or(r.evictedAt, e.T)
 		case e.Ev == history.Note && slices.Contains(lives, e.What):
 			r.lives = append(r.lives, *e)
 		}
@@ -122,9 +127,19 @@ type brokerFailure struct {
 
 	faults   []effectiveFault // those that took effect before the violation
 	suspects []Suspect
+	evicted  bool // an eviction explains the violation, so no fault is blamed
+}
+
+// followsEviction reports whether a violation about messages came after a broker had evicted the topic.
+func (r *runEvents) followsEviction(v examined) bool {
+	const noticedWithin = 2_000_000_000 // ns; a client may notice an eviction before the harness does
+	return r.evictedAt != 0 && r.evictedAt <= v.T+noticedWithin && v.property.Slug != checker.ComesBack
 }
 
 func (r *runEvents) failure(v examined) *brokerFailure {
+	if r.followsEviction(v) {
+		return &brokerFailure{runEvents: r, slug: v.property.Slug, first: v.Violation, evicted: true}
+	}
 	suspects := r.watch.Of(v.property.Slug, v.Violation, r.plan.Faults)
 	return &brokerFailure{
 		runEvents: r, slug: v.property.Slug, first: v.Violation, listed: v.property.Violations,
@@ -157,7 +172,7 @@ func (f *brokerFailure) diagnose(trial *FileTrial) *Diagnosis {
 			who = "One " + who + " broker"
 		}
 	case checker.NoDataLoss, checker.LastValue:
-		d.Remedies = f.plan.Target.LossySettings(f.outage())
+		d.Remedies, d.IsOwners = lossHints(f.plan.Target, f.setup, f.outage(), f.evicted)
 		if f.mayMissSyncs && d.Remedies == nil && f.outage() >= target.PowerWasLost {
 			d.Doubt = unseenSyncs
 		}
@@ -313,6 +328,8 @@ func (f *brokerFailure) circumstances() string {
 	}
 	last := len(names) - 1
 	switch {
+	case f.evicted:
+		return "when it evicts keys to free memory"
 	case len(names) == 0 && len(f.faults) > 0 && f.slug == checker.Drain:
 		return "although no fault hit the oldest message in it"
 	case len(names) == 0 && len(f.faults) > 0:

@@ -79,6 +79,7 @@ type view struct {
 	Service       *report.Page // nil without an application of the user's
 	State         *stateView   // nil when the brokers were not asked
 	Logs          *logsView    // nil when the brokers logged no warning or error
+	Setup         *setupView   // nil when no settings were read
 	Episodes      []episodeRow
 	Faults        []fault
 	MoreFaults    int
@@ -116,6 +117,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		Look: page.NewLook(),
 		Run:  run, Outcome: outcome, Word: page.StatusWord(outcome), Glyph: page.Glyph(outcome), Headline: page.Clip(headline(run, verdict)),
 		Tiles:  tiles(x.Totals, events, rows, run.Faults),
+		Setup:  newSetupView(run.Setup),
 		Claims: verdict.Claims, Hazards: run.hazardResults(verdict), Excuses: usedExcuses(verdict.Properties),
 		Groups: newFindings(plan, verdict, run.Diagnosis, events, rows),
 		Faults: rows[:min(len(rows), maxFaultRows)], MoreFaults: max(0, len(rows)-maxFaultRows),

@@ -11,6 +11,7 @@ import (
 	"pestle/internal/worlds"
 	"pestle/reports/subject"
 	"pestle/scenarios"
+	"pestle/systems/target"
 )
 
 // Run holds the information about a run that reports need in addition to its plan, history
@@ -33,6 +34,7 @@ type Run struct {
 	Shrunk   bool     // the plan was changed by shrinking
 
 	Subject   *subject.Subject // what was tested; nil if it was not recorded
+	Setup     *target.Setup    // the settings that were in force; nil if none were read
 	KnownBugs []KnownBug       // the violations that match a known bug of the system
 
 	Diagnosis *Diagnosis     // how a real broker failed; nil for other runs; see Explain

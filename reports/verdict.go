@@ -12,6 +12,7 @@ import (
 	"pestle/reports/page"
 	"pestle/reports/subject"
 	"pestle/scenarios"
+	"pestle/systems/target"
 )
 
 // VerdictSchema is the version of verdict.json's format.
@@ -50,6 +51,7 @@ type VerdictFile struct {
 	NotTested []subject.Gap        `json:"not_tested,omitempty"` // everything else that the run did not test, each with its severity
 	Omissions []scenarios.Omission `json:"omissions,omitempty"`  // the known triggers that the plan leaves out
 	Subject   *subject.Subject     `json:"subject,omitempty"`    // what was tested
+	Setup     *target.Setup        `json:"setup,omitempty"`      // the settings that were in force on Kafka, NATS, RabbitMQ or Redis, each with its origin
 	Diagnosis string               `json:"diagnosis,omitempty"`  // how a real broker failed, in one sentence
 	Remedies  []string             `json:"remedies,omitempty"`   // the settings of a Compose project that may explain a loss, each with its remedy
 	KnownBugs []KnownBug           `json:"known_bugs,omitempty"` // the violations that match a known bug
@@ -104,6 +106,7 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		LeftOut:      gap.Reasons(run.Skipped),
 		Omissions:    run.Omissions,
 		Subject:      run.Subject,
+		Setup:        run.Setup,
 		KnownBugs:    run.KnownBugs,
 		Diagnosis:    run.Diagnosis.sentence(),
 		Remedies:     run.Remedies,

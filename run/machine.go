@@ -118,7 +118,7 @@ type Machine struct {
 func New(c Config) *Machine {
 	m := &Machine{plan: c.Plan, rng: random.New(c.Seed, "supervisor"), processes: newProcesses(c.Plan), late: lateChannelsOf(c.Plan), quiet: quiet{faultFreeSince: never, realTime: c.RealTime}}
 	m.resizes, m.spareProgram = faults.Resizes(c.Plan.Faults), firstRelease(c.Plan.Target)
-	m.admin = administration{enabled: c.Administers, replicas: c.Plan.Target.Copies()}
+	m.admin = administration{enabled: c.Administers, replicas: c.Plan.Target.Replicas()}
 	m.undoesDirectories = c.UndoesDirectories
 	m.reboot.allowed = c.RealTime && !m.externalBrokers() && c.Plan.Target.Size() > 1
 	m.replicas = newReplicaReading(c)

@@ -69,6 +69,9 @@ func bind(v form.Values, system *target.Description) Scenario {
 	}
 	s.least, s.most = workloadOf(v, 0, atLeast), workloadOf(v, 0, atMost)
 	s.bindDeclarations()
+	if !testsBroker(s.Target, s.most) { // the topics of an application are no twins
+		s.Target = s.Target.Settled()
+	}
 	fill(v, "phases", 0, &s.phases, atLeast())
 	if !v.Has("phases.recovery") {
 		longest := 8 * second

@@ -54,7 +54,7 @@ func orEmpty[T any](list []T) []T {
 // plan.json. It ignores the per-run topic suffix that Plan.Apart adds, and the directory of a
 // client program.
 func (p Plan) Hash() string {
-	sum := sha256.Sum256(p.withoutRunSuffix().withoutClientDir().Canonical())
+	sum := sha256.Sum256(p.withoutRunSuffix().withoutTwin().withoutClientDir().Canonical())
 	return hex.EncodeToString(sum[:])
 }
 

@@ -152,6 +152,7 @@ func workloadOf(v form.Values, seed uint64, choose func(of ...string) chooser) W
 			w.Consumers = append(w.Consumers, c)
 		}
 	}
+	w.Topic = topicApartFromOwners(v, w)
 	return w
 }
 

@@ -27,6 +27,6 @@ func harnessCommand() *cobra.Command {
 // checkedIn returns the function that connects a harness in a process of its own with a checker.
 func checkedIn(world string) func(scenarios.Plan) driver.Options {
 	return func(plan scenarios.Plan) driver.Options {
-		return driver.Checked(checker.New(campaign.Config(plan, world)))
+		return campaign.Judged(checker.New(campaign.Config(plan, world)), world)
 	}
 }

@@ -97,7 +97,7 @@ func connectProgram(ctx context.Context, plan scenarios.Plan, config workload.Cl
 		return nil, err
 	}
 	settings := map[string]string{}
-	maps.Copy(settings, plan.Target.Settings)
+	maps.Copy(settings, plan.Target.Settled().Settings)
 	maps.Copy(settings, plan.Workload.Program.Settings)
 	return external.Connect(ctx, program, external.Options{
 		System: plan.Target.Kind, Topic: plan.Workload.Topic, Settings: settings,

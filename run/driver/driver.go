@@ -28,6 +28,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"pestle/checker"
@@ -50,6 +51,7 @@ import (
 	"pestle/services/app"
 	"pestle/systems"
 	"pestle/systems/catalog"
+	"pestle/systems/target"
 )
 
 const (
@@ -87,6 +89,9 @@ type Options struct {
 	WouldMiss func(topic string, ids map[string]bool) bool
 	// Verdict returns the verdict on the events so far, for Progress.Found. It may be nil.
 	Verdict func() checker.Verdict
+
+	// Restart makes Sink and the functions above start again, for the plan with its twin. It may be nil.
+	Restart func(scenarios.Plan)
 
 	// Secrets is hidden in all that the run writes and returns. If it is nil, the run learns the
 	// secrets of the plan, the environment and the files of the user's programs.
@@ -134,6 +139,9 @@ type Outcome struct {
 	// Notes holds what the run tested less than it seems to. They do not keep it from passing.
 	Notes []gap.Gap
 
+	// Setup holds the settings that were in force, or is nil if none were read.
+	Setup *target.Setup
+
 	// Privileged names a program that could not gain its privileges because time is skipped, or is "".
 	Privileged string
 }
@@ -148,12 +156,15 @@ func (o *Outcome) AddGaps(gaps ...gap.Gap) {
 type runner struct {
 	Options
 	administration
-	firstStart   firstStart
-	system       systems.System
-	runtime      app.Runtime  // where the user's programs run
-	scripted     *scriptedRun // nil unless a file describes the system
-	nodes        []systems.Node
-	incarnations map[string]int // number of times that each process was started, by name
+	firstStart    firstStart
+	twin          twinning
+	settingsAsked atomic.Bool
+	settings      []target.InForce // nil until they have been read back
+	system        systems.System
+	runtime       app.Runtime  // where the user's programs run
+	scripted      *scriptedRun // nil unless a file describes the system
+	nodes         []systems.Node
+	incarnations  map[string]int // number of times that each process was started, by name
 
 	probing  map[string]context.CancelFunc // cancels the readiness probes of each running broker
 	stopping map[string]bool               // processes that were sent SIGTERM since their latest start
@@ -260,6 +271,7 @@ func runRevealed(ctx context.Context, o Options) (Outcome, error) {
 	}
 	err := errors.Join(l.failed, l.shutDown())
 	out.Notes = l.powerLossNotes()
+	out.Setup = l.setup()
 	return out, err
 }
 
@@ -297,7 +309,10 @@ func (l *runner) prepare(ctx context.Context) error {
 		if err := l.checkExternal(ctx, l.nodes[i]); err != nil {
 			return err
 		}
-		go l.watchLeadership(l.nodes[i])
+		l.watchLeadership(l.nodes[i])
+	}
+	if err := l.prepareTwin(ctx); err != nil {
+		return err
 	}
 	if err := l.listenToTracers(); err != nil {
 		return err

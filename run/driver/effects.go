@@ -105,7 +105,7 @@ func (l *runner) execute(e *run.Effect) {
 			l.Host.Lift(e.Fault)
 		}
 	case run.Create:
-		go l.create(l.members(""), e.Channels)
+		l.createTwin(l.members(""), e.Channels)
 	case run.Operate:
 		go l.operate(l.members(""), e.Deed, e.Channels)
 	case run.Look:
@@ -204,7 +204,7 @@ func (l *runner) start(process string) {
 		l.probe(n)
 		if l.incarnations[process] == 1 {
 			go l.watchStarvation(process)
-			go l.watchLeadership(n)
+			l.watchLeadership(n)
 		}
 	}
 }
@@ -430,6 +430,10 @@ func (l *runner) create(nodes []systems.Node, channels []string) {
 		if inventory, ok := l.system.(systems.Inventory); ok {
 			go l.confirmExists(inventory, nodes, channel)
 		}
+	}
+	if err := l.readSetup(nodes, channels); err != nil {
+		l.post(func() { l.check(err) })
+		return
 	}
 	if w, planned := l.valueWorkload(); planned {
 		l.storeOnce.Do(func() { _ = w.Create(l.ctx) }) // it fails only when the run is over

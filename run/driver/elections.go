@@ -17,10 +17,12 @@ const (
 // watchLeadership records each term in which a broker leads a group of the workload's topic,
 // until the run ends. The checker needs that if a leader change closes no connection.
 func (l *runner) watchLeadership(n systems.Node) {
-	system, ok := l.system.(systems.Relaying)
-	if !ok || len(l.nodes) == 1 {
-		return
+	if system, ok := l.system.(systems.Relaying); ok && len(l.nodes) > 1 {
+		go l.pollLeadership(system, n)
 	}
+}
+
+func (l *runner) pollLeadership(system systems.Relaying, n systems.Node) {
 	noted := map[systems.Leadership]bool{}
 	for {
 		if !wait.Sleep(l.ctx, leadershipEvery) {

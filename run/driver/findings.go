@@ -91,6 +91,9 @@ func (l *runner) pickUpCertain() {
 
 // sink passes an event to Options.Sink, and picks up what the test of a service has made final.
 func (l *runner) sink(e *history.Event) error {
+	if l.twin.pending {
+		l.twin.early = append(l.twin.early, *e)
+	}
 	if err := l.Sink(e); err != nil || l.Verdict == nil {
 		return err
 	}

@@ -223,7 +223,7 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 			}
 			return byRunning(why), true
 		}
-		if why := k.cannotElsewhere[c]; why != "" && t.ConfiguredElsewhere() {
+		if why := k.cannotElsewhere[c]; why != "" && t.ConfiguredByOwner() {
 			return byRunning(why), true
 		}
 		if why := existingTopicCannot()[c]; why != "" && t.ExistingTopic != "" {

@@ -17,10 +17,12 @@ func kafka() Kind {
 		Name: "kafka", port: 9092, About: "Apache Kafka", SharesTopics: true, SessionOutlivesKill: true,
 		product: "Kafka",
 		topics:  kafkaTopics(),
+		dangers: kafkaDangers, replicas: "replication.factor",
+		headline: []string{"partitions", "replication.factor", "min.insync.replicas", "acks"},
 		risks: []risk{
 			{setting: "acks", values: []string{"leader"}, after: BrokerEnded, cluster: true, why: "acknowledges a message before the followers have it, so a change of leader can lose it", remedy: "all"},
 			{setting: "acks", values: []string{"none"}, after: BrokerEnded, why: "counts a message as acknowledged once it is sent", remedy: "all"},
-			{setting: "acks", values: []string{"all", "leader"}, after: Blackout, why: "acknowledges a message before it is synced, so a power loss of all brokers can lose it", remedy: "synced"},
+			{setting: "acks", values: []string{"all", "leader"}, after: Blackout, why: "acknowledges a message before it is synced, so a power loss of all brokers can lose it", remedy: "synced", isReadBack: true},
 			{setting: "positions", values: []string{"early"}, after: NoOutage, why: "commits an offset before its message is processed, so a consumer that crashes skips it", remedy: "group"},
 		},
 		Logins: Logins{Password: true, SCRAM: true, Advice: "it takes user with password_env or password_file and the listener's mechanism, or cert and key"},
@@ -43,7 +45,7 @@ func kafka() Kind {
 				}},
 			},
 			{Name: "transactions", About: "whether producers use transactions and abort every tenth one. Four values also imitate delayed requests: late-messages sends the aborted transaction's messages after the abort, late-ends repeats the abort during a later transaction, late alternates between the two, and late-markers repeats the coordinator's abort marker during the next transaction", Choices: []string{"no", "yes", "late", "late-messages", "late-ends", "late-markers"}, Idempotent: []string{"no"}},
-			{Name: "partitions", About: "the number of partitions of the topic; order is checked within each", Least: 1, Most: 64},
+			{Name: "partitions", About: "the number of partitions of the topic; order is checked within each", Least: 1, Most: 64, property: "partitions"},
 			{Name: idempotence, About: "whether producers are idempotent only with workload.delivery: idempotent (explicit), or whenever the other settings allow it, like Kafka's Java producer (auto)", Choices: []string{"explicit", "auto"}, Unlisted: true},
 			{
 				Name: "group_protocol", About: "how the consumers of a channel share its messages: as a classic group, as a group with the consumer protocol of KIP-848 (Kafka 4.0 or later), or as a share group (4.2 or later), to which positions and read_from do not apply",

@@ -10,9 +10,11 @@ func nats() Kind {
 		product: "NATS",
 		topics:  natsTopics(),
 		files:   fileLayout{size: 32_000, overhead: 34 + len("NATS/1.0\r\nNats-Msg-Id: \r\n\r\n"), named: true},
+		dangers: natsDangers, replicas: "num_replicas",
+		headline: []string{"storage", "num_replicas", "retention", "sync_interval"},
 		risks: []risk{
-			{setting: "storage", values: []string{"memory"}, after: BrokerEnded, why: "keeps the stream only in memory", remedy: "file"},
-			{setting: "sync_interval", values: []string{"2m", "default"}, after: PowerWasLost, why: "acknowledges a message before it is synced, so a power loss can lose it", remedy: "always"},
+			{setting: "storage", values: []string{"memory"}, after: BrokerEnded, why: "keeps the stream only in memory", remedy: "file", isReadBack: true},
+			{setting: "sync_interval", values: []string{"2m", "default"}, after: PowerWasLost, why: "acknowledges a message before it is synced, so a power loss can lose it", remedy: "always", isReadBack: true},
 			{setting: "replicas", values: []string{"one"}, after: BrokerEnded, cluster: true, why: "keeps the stream on a single server", remedy: "all"},
 		},
 		WithoutHTTP: Reasons{}.and("only the monitoring port shows the metadata leader and the replicas", MetadataLeader, Reassign, SetReplicas),
@@ -29,10 +31,11 @@ func nats() Kind {
 				Name: "sync_interval", About: "how often a server syncs its files to disk; best means always from 2.10 on, and 2m with kills in place of power losses for an older target.version; default is the same as 2m, but targets/nats then cuts the power of only one server", Choices: []string{"always", "2m", "best", "default"}, AtStart: true,
 				SyncsSince: map[string]string{"best": "2.10"},
 			},
-			{Name: "storage", About: "where the stream stores its messages", Choices: []string{"file", "memory"}},
-			{Name: "replicas", About: "whether the stream is replicated to three servers (all) or stored on only one (one)", Choices: []string{"all", "one"}},
+			{Name: "storage", About: "where the stream stores its messages", Choices: []string{"file", "memory"}, property: "storage"},
+			{Name: "replicas", About: "whether the stream is replicated to three servers (all) or stored on only one (one)", Choices: []string{"all", "one"}, property: "replicas"},
 			{
 				Name: "retention", About: "whether the stream retains every message (limits), only those that some consumer has not acknowledged (interest), or each message until its one consumer acknowledges it (workqueue)", Choices: []string{"limits", "interest", "workqueue"},
+				property: "retention",
 				Cannot: map[string]Reasons{
 					"interest":  Reasons{}.and("with interest retention, a stream does not retain messages for consumers that are created later", LateSubscriber, LateChannel),
 					"workqueue": {LateChannel: oneConsumer},

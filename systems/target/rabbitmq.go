@@ -7,9 +7,11 @@ func rabbitmq() Kind {
 	return Kind{
 		Name: "rabbitmq", port: 5672, httpPort: 15672, About: "RabbitMQ", SharesTopics: true,
 		product: "RabbitMQ",
+		dangers: rabbitMQDangers, replicas: "x-quorum-initial-group-size",
+		headline: []string{"x-queue-type", "x-quorum-initial-group-size", "ha-mode", "ha-params"},
 		risks: []risk{
 			{setting: "messages", values: []string{"transient"}, after: BrokerEnded, why: "lets a classic queue drop its messages in a restart", remedy: "persistent"},
-			{setting: "queues", values: []string{"mirrored"}, after: BrokerEnded, cluster: true, why: "can promote a mirror that lacks confirmed messages", remedy: "quorum"},
+			{setting: "queues", values: []string{"mirrored"}, after: BrokerEnded, cluster: true, why: "can promote a mirror that lacks confirmed messages", remedy: "quorum", isReadBack: true},
 		},
 		WithoutHTTP: Reasons{}.and("only the management API lists the queues and their leaders", Leader, MetadataLeader, TopicAdmin),
 		Logins:      Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
@@ -28,7 +30,8 @@ func rabbitmq() Kind {
 		Settings: []Setting{
 			{
 				Name: "queues", About: "the type of the queues (mirrored means classic queues with a mirror on every node, before RabbitMQ 4.0)", Choices: []string{"quorum", "classic", "mirrored"},
-				Cannot: map[string]Reasons{"classic": {ReplicaRead: onlyQuorum}, "mirrored": {ReplicaRead: onlyQuorum}},
+				property: "x-queue-type",
+				Cannot:   map[string]Reasons{"classic": {ReplicaRead: onlyQuorum}, "mirrored": {ReplicaRead: onlyQuorum}},
 			},
 			{Name: "messages", About: "whether messages survive a restart of the node", Choices: []string{"persistent", "transient"}},
 			{
@@ -68,7 +71,8 @@ func rabbitmq() Kind {
 func rabbitmqStream() Kind {
 	return Kind{
 		Name: "rabbitmq-stream", port: 5552, httpPort: 15672, About: "RabbitMQ streams",
-		product:      "RabbitMQ",
+		product:  "RabbitMQ",
+		headline: []string{"initial-cluster-size"}, replicas: "initial-cluster-size",
 		WithoutHTTP:  Reasons{},
 		Logins:       Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
 		URLPrefix:    "rabbitmq-stream://guest:guest@",

@@ -6,9 +6,10 @@ func redis() Kind {
 	return Kind{
 		Name: "redis", port: 6379, About: "Redis Streams", SharesTopics: true,
 		product: "Redis",
+		dangers: redisDangers, headline: []string{"appendonly", "appendfsync", "maxmemory-policy"},
 		risks: []risk{
-			{setting: "appendonly", values: []string{"no"}, after: BrokerEnded, why: "keeps new messages only in memory", remedy: "yes"},
-			{setting: "appendfsync", values: []string{"everysec", "no"}, after: PowerWasLost, why: "acknowledges a message before it is synced, so a power loss can lose it", remedy: "always"},
+			{setting: "appendonly", values: []string{"no"}, after: BrokerEnded, why: "keeps new messages only in memory", remedy: "yes", isReadBack: true},
+			{setting: "appendfsync", values: []string{"everysec", "no"}, after: PowerWasLost, why: "acknowledges a message before it is synced, so a power loss can lose it", remedy: "always", isReadBack: true},
 			{setting: "acks", values: []string{"primary"}, after: BrokerEnded, cluster: true, why: "acknowledges a message before the replicas have it, so a failover can lose it", remedy: "all"},
 		},
 		Logins: Logins{Password: true, PasswordAlone: true, Advice: "it takes password_env or password_file, with user for an ACL user"},

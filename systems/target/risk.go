@@ -26,6 +26,8 @@ type risk struct {
 	cluster bool   // it matters only with several brokers
 	unless  string // a flag that removes the risk, or ""
 
+	isReadBack bool // a Danger covers it, in the owner's words
+
 	// remedy is a value of the setting, and why is then a clause whose subject is the setting.
 	// Otherwise both are sentences.
 	why, remedy string
@@ -33,12 +35,20 @@ type risk struct {
 
 // LossySettings returns a sentence or two for each setting that is known to lose acknowledged
 // messages in an outage. They name the setting and its remedy.
-func (t Target) LossySettings(outage Outage) (list []string) {
+func (t Target) LossySettings(outage Outage) []string { return t.describeRisks(outage, true) }
+
+// LossyClientSettings is LossySettings without those that Target.Dangers covers.
+func (t Target) LossyClientSettings(outage Outage) []string { return t.describeRisks(outage, false) }
+
+func (t Target) describeRisks(outage Outage, withReadBack bool) (list []string) {
 	k, _ := Find(t.Kind) // an unknown kind has no risks
 	if t.Durability == "memory" && outage >= BrokerEnded {
 		list = append(list, "The setting durability=memory acknowledges a message before it is on disk. Use --set target.durability=fsync.")
 	}
 	for _, r := range k.risks {
+		if r.isReadBack && !withReadBack {
+			continue
+		}
 		value := t.Settings[r.setting]
 		at := slices.IndexFunc(k.Settings, func(s Setting) bool { return s.Name == r.setting })
 		if value == "" {

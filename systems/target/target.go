@@ -40,6 +40,9 @@ type Target struct {
 	// ExistingTopic names a topic of those brokers that the run uses instead of creating one.
 	ExistingTopic string `json:"existing_topic,omitempty"`
 
+	// Twin is what the workload's topic takes from the topics of the brokers' owner. A run adds it to its plan.
+	Twin *Twin `json:"twin,omitempty"`
+
 	// Description is the content of the system file (the scenario key target.file), or nil for
 	// a built-in system. With it, Kind is FilePrefix and the description's name.
 	Description *Description `json:"description,omitempty"`
@@ -139,6 +142,10 @@ type Kind struct {
 	fragile map[Fragility]string // See Target.WhyFragile.
 	pace    recoveryTimes        // See Target.TypicalRecovery.
 	files   fileLayout           // See Target.FillingBody.
+
+	dangers  func(p Properties, copies int) []Danger // See Target.Dangers.
+	headline []string                                // See Target.Matters.
+	replicas string                                  // The property that counts a topic's replicas; see Target.Replicas.
 
 	Name, About string
 
@@ -257,6 +264,9 @@ type Setting struct {
 	Lacks map[string]map[string]string
 
 	installedOnly bool // See Target.Ignores.
+
+	// property names the property of the owner's topics that decides the setting unless the scenario does, or is "".
+	property string
 }
 
 // byDefault returns the setting's default value.
@@ -320,7 +330,7 @@ func (t Target) Complete() Target {
 	if len(k.Settings) > 0 {
 		all := map[string]string{}
 		for _, s := range k.Settings {
-			if !s.Unlisted && (!s.AtStart || !t.ConfiguredElsewhere()) {
+			if !s.Unlisted && !t.leavesToOwner(s) && (!s.AtStart || !t.ConfiguredElsewhere()) {
 				all[s.Name] = s.byDefault()
 			}
 		}
@@ -411,7 +421,7 @@ func (t Target) checkSettings(k Kind) (key, why string) {
 			if given {
 				return "target.settings." + s.Name, "applies only to brokers that Pestle starts; configure those in target.running yourself"
 			}
-		case s.takes(value), (s.Optional || s.Unlisted) && !given:
+		case s.takes(value), (s.Optional || s.Unlisted || t.leavesToOwner(s)) && !given:
 		case len(s.Choices) > 0:
 			return "target.settings." + s.Name, fmt.Sprintf("is %q; for %s it must be %s", value, k.Name, alternatives(s.Choices))
 		default:

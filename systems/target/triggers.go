@@ -71,7 +71,7 @@ func (t Target) Encrypts() bool {
 
 func natsTriggers() []Trigger {
 	const moves = "reassign set-replicas remove replace admin/peer-remove admin/update-stream"
-	hasInterest := func(t Target) bool { return t.Settings["retention"] == "interest" }
+	hasInterest := func(t Target) bool { return t.mayHave("retention", "interest") }
 	syncsLate := func(t Target) bool {
 		return t.Settings["sync_interval"] == "default" || t.Settings["sync_interval"] == "2m"
 	}
@@ -143,7 +143,7 @@ func rabbitMQTriggers() []Trigger {
 	}, {
 		Bug: "rabbitmq-16422", Reason: "No write fails, because RabbitMQ can then delete the messages of its classic queues.",
 		Parts: []string{"failing-writes"}, Faults: "disk-full disk-write-short file-error", Trials: "disk-full|disk-write-short|file-error",
-		concerns: func(t Target) bool { return t.Settings["queues"] == "classic" || t.Settings["queues"] == "mirrored" },
+		concerns: func(t Target) bool { return t.mayHave("queues", "classic", "mirrored") },
 	}, {
 		Bug: "rabbitmq-empty-feature-flags", Reason: "No power loss drops old unsynced writes, because RabbitMQ never syncs its file of feature flags, and cannot start if that is empty.",
 		Parts: []string{"posix", "untorn", "total"}, Trials: "power-loss",

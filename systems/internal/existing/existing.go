@@ -11,6 +11,7 @@ package existing
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"pestle/history"
 	"pestle/internal/setup"
 	"pestle/systems"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -26,6 +28,7 @@ type Host interface {
 	systems.System
 	systems.LoginChecker
 	systems.Leaver
+	systems.SettingsReader
 
 	// Join adds a channel that starts at the end of a topic. The error is from Unusable if
 	// retrying cannot help.
@@ -69,6 +72,19 @@ func (s System) ViewCluster(ctx context.Context, n systems.Node) string {
 		return viewer.ViewCluster(ctx, n)
 	}
 	return ""
+}
+
+// ObserveTopics implements systems.Imitator.
+func (s System) ObserveTopics(ctx context.Context, n systems.Node, run string) (target.Observed, error) {
+	if host, imitates := s.Host.(systems.Imitator); imitates {
+		return host.ObserveTopics(ctx, n, run)
+	}
+	return target.Observed{}, errors.ErrUnsupported
+}
+
+// ReadSettings implements systems.SettingsReader.
+func (s System) ReadSettings(ctx context.Context, n systems.Node, run, channel string) (target.Properties, error) {
+	return s.Host.ReadSettings(ctx, n, s.Topic, channelOf(run, channel))
 }
 
 // Survey implements systems.System.

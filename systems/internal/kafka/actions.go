@@ -122,6 +122,7 @@ func (s *System) finishAction(ctx context.Context, a systems.Action) error {
 		if len(t.Partitions) < goal.(int) || slices.ContainsFunc(t.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader < 0 }) {
 			return fmt.Errorf("%s does not have %d partitions with a leader", a.Topic, goal)
 		}
+		s.notePartitions(a.Topic, len(t.Partitions))
 		return nil
 	}
 	p := goal.(placement)

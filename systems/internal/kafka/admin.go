@@ -16,6 +16,7 @@ import (
 	"pestle/history"
 	"pestle/systems"
 	"pestle/systems/internal/secure"
+	"pestle/systems/target"
 	"pestle/workload"
 )
 
@@ -94,6 +95,8 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 	// only one replica.
 	if err := s.createTopic(ctx, n, topic); errors.Is(err, kafka.TopicAuthorizationFailed) || errors.Is(err, kafka.ClusterAuthorizationFailed) || errors.Is(err, kafka.PolicyViolation) {
 		return secure.CreationDenied(topic, err)
+	} else if errors.Is(err, kafka.InvalidConfiguration) || errors.Is(err, kafka.InvalidReplicationFactor) && s.wantedNumber(replicaCount) > s.Size() {
+		return fmt.Errorf("%w: create topic %s with %s: %w", systems.ErrRefused, topic, s.Wanted(), err)
 	} else if err != nil {
 		return fmt.Errorf("create topic %s: %w", topic, err)
 	}
@@ -102,15 +105,21 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 		return err
 	}
 	for _, p := range partitions {
-		if p.Leader.Host == "" || len(p.Isr) < s.Copies() {
-			return fmt.Errorf("partition %d of %s has %d of %d replicas in sync", p.ID, topic, len(p.Isr), s.Copies())
+		if p.Leader.Host == "" || len(p.Isr) < len(p.Replicas) {
+			return fmt.Errorf("partition %d of %s has %d of %d replicas in sync", p.ID, topic, len(p.Isr), len(p.Replicas))
 		}
 	}
 	return nil
 }
 
 // createTopic creates a topic unless it already exists.
-func (s *System) createTopic(ctx context.Context, n systems.Node, topic string) error {
+func (s *System) createTopic(ctx context.Context, n systems.Node, topic string) (err error) {
+	var defaults target.Properties
+	if s.Twin != nil {
+		if defaults, err = s.readDefaults(ctx, n); err != nil && !isWithheld(err) {
+			return err
+		}
+	}
 	conn, err := s.direct().dialer().DialContext(ctx, "tcp", n.TCP)
 	if err != nil {
 		return err
@@ -118,8 +127,8 @@ func (s *System) createTopic(ctx context.Context, n systems.Node, topic string) 
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	return conn.CreateTopics(kafka.TopicConfig{
-		Topic: topic, NumPartitions: s.partitions(), ReplicationFactor: s.Copies(),
-		ConfigEntries: s.topicConfig(),
+		Topic: topic, NumPartitions: s.partitions(), ReplicationFactor: s.wantedNumber(replicaCount),
+		ConfigEntries: s.topicConfig(defaults),
 	})
 }
 
@@ -181,9 +190,13 @@ func (s *System) groupLag(ctx context.Context, nodes []systems.Node, topic strin
 		s.client = newClient(list, s.direct())
 	}
 	s.mu.Unlock()
+	partitions, err := s.countPartitions(ctx, nodes, topic)
+	if err != nil {
+		return nil
+	}
 	var ends []kafka.OffsetRequest
 	var numbers []int
-	for i := range s.partitions() {
+	for i := range partitions {
 		ends, numbers = append(ends, kafka.LastOffsetOf(i)), append(numbers, i)
 		if s.retention() != (checker.Retention{}) {
 			ends = append(ends, kafka.FirstOffsetOf(i)) // expired messages are no backlog
@@ -229,13 +242,45 @@ func (s *System) groupLag(ctx context.Context, nodes []systems.Node, topic strin
 	return left
 }
 
+// countPartitions returns the number of partitions that a topic has now, by the first node that knows it.
+// An operator may have added some. The count never falls, so an outdated view cannot hide one that was seen.
+func (s *System) countPartitions(ctx context.Context, nodes []systems.Node, topic string) (int, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	counts := make(chan int, len(nodes))
+	for _, n := range nodes {
+		go func() {
+			_, partitions, _ := readMetadata(ctx, s.direct(), n, topic) // a node that fails counts none
+			counts <- len(partitions)
+		}()
+	}
+	for range nodes {
+		if count := <-counts; count > 0 {
+			return s.notePartitions(topic, count), nil
+		}
+	}
+	return 0, errors.New("no broker lists its partitions")
+}
+
+// notePartitions records that a topic has at least so many partitions, and returns the most that it has had.
+func (s *System) notePartitions(topic string, count int) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.widths[topic] = max(s.widths[topic], count)
+	return s.widths[topic]
+}
+
 // Kept implements systems.Keeper.
 func (s *System) Kept(ctx context.Context, nodes []systems.Node, topic string, each func(id, position string)) error {
 	var brokers []string
 	for _, n := range nodes {
 		brokers = append(brokers, n.TCP)
 	}
-	for i := range s.partitions() {
+	partitions, err := s.countPartitions(ctx, nodes, topic)
+	if err != nil {
+		return fmt.Errorf("read back %s: %w", topic, err)
+	}
+	for i := range partitions {
 		conn, err := s.direct().dialLeader(ctx, brokers, topic, i)
 		if err != nil {
 			return fmt.Errorf("read back partition %d of %s: %w", i, topic, err)

@@ -14,8 +14,6 @@ package kafka
 
 import (
 	"context"
-	"fmt"
-	"strconv"
 	"sync"
 	"sync/atomic"
 
@@ -38,7 +36,8 @@ type System struct {
 
 	mu         sync.Mutex
 	client     *kafka.Client
-	registered []int32 // IDs of the removed brokers that the controller still knows
+	widths     map[string]int // the most partitions that each topic was seen to have
+	registered []int32        // IDs of the removed brokers that the controller still knows
 
 	turn        atomic.Int32 // counts the calls of describeAny
 	requested   sync.Map     // the goal of each administrative action and change; see remembered
@@ -53,7 +52,7 @@ var (
 
 // New returns the Kafka system for t, which must have its defaults filled in by
 // Target.Complete.
-func New(t target.Target) *System { return &System{Target: t} }
+func New(t target.Target) *System { return &System{Target: t, widths: map[string]int{}} }
 
 // Promises implements systems.System. Apart from retention, transactions and share groups, the
 // guarantees do not depend on the settings, so that the checker catches settings that lose
@@ -131,11 +130,5 @@ func (s *System) transactional() bool {
 	return t != "" && t != "no"
 }
 
-// partitions returns the configured number of partitions per topic.
-func (s *System) partitions() int {
-	n, err := strconv.Atoi(s.Settings["partitions"])
-	if err != nil {
-		panic(fmt.Sprintf("kafka: the target's defaults were not filled in with Target.Complete: %v", err))
-	}
-	return n
-}
+// partitions returns the configured number of partitions, to which Pestle's producers write.
+func (s *System) partitions() int { return s.wantedNumber(partitionCount) }

@@ -3,12 +3,14 @@ package kafka
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"pestle/systems"
+	"pestle/systems/target"
 )
 
 // This file turns the target's settings into properties of brokers and topics.
@@ -60,13 +62,11 @@ func (s *System) chosenProperties(n systems.Node) (list [][2]any) {
 	return list
 }
 
-// topicConfig returns the configuration of the workload's topic.
-func (s *System) topicConfig() (list []kafka.ConfigEntry) {
+// topicConfig returns the configuration of the workload's topic. defaults is what an owner's brokers
+// would give it, as far as that is known.
+func (s *System) topicConfig(defaults target.Properties) []kafka.ConfigEntry {
+	list := slices.Concat(s.wantedConfig(defaults), s.liftedLimits(defaults))
 	set := func(key, value string) { list = append(list, kafka.ConfigEntry{ConfigName: key, ConfigValue: value}) }
-	set("min.insync.replicas", strconv.Itoa(majority(s.Copies())))
-	if s.Settings["acks"] == "synced" {
-		set("flush.messages", "1")
-	}
 	if s.Settings["cleanup"] == "compact" { // compact within seconds; the defaults take days
 		set("cleanup.policy", "compact")
 		set("segment.ms", "3000")

@@ -94,14 +94,18 @@ func (s System) subjectOf(topic string) string { return cmp.Or(s.NamesOf(topic).
 // plainStream returns a stream that retains all messages of its subject.
 func (s System) plainStream(name string) jetstream.StreamConfig {
 	config := jetstream.StreamConfig{Name: name, Subjects: []string{s.subjectOf(name)}, Replicas: 1}
-	if s.Settings["storage"] == "memory" {
+	wanted := s.Wanted()
+	if wanted.Value(persistMode) == "async" {
+		config.PersistMode = jetstream.AsyncPersistMode
+	}
+	if wanted.Value(storage) == "memory" {
 		config.Storage = jetstream.MemoryStorage
 	}
 	if s.Settings["compression"] == "s2" {
 		config.Compression = jetstream.S2Compression
 	}
-	if s.Settings["replicas"] == "all" {
-		config.Replicas = s.Copies()
+	if count, err := strconv.Atoi(wanted.Value(replicaCount)); err == nil {
+		config.Replicas = count
 	}
 	return config
 }
@@ -130,7 +134,7 @@ func (s System) duplication() checker.Duplication {
 	}
 }
 
-func (s System) retention() jetstream.RetentionPolicy { return retentionNamed(s.Settings["retention"]) }
+func (s System) retention() jetstream.RetentionPolicy { return retentionNamed(s.Setting("retention")) }
 
 func retentionNamed(name string) jetstream.RetentionPolicy {
 	switch name {

@@ -11,14 +11,13 @@ func (s *System) classicArguments() amqp091.Table {
 	if s.quorum() || s.Redeclared {
 		return how
 	}
-	if s.Settings["queue_version"] == "v2" {
-		how["x-queue-version"] = 2
+	for _, name := range classicOptions {
+		if p, has := s.Wanted().Find(name); has {
+			how[name] = typed(p.Value)
+		}
 	}
-	if s.Settings["queue_mode"] == "lazy" {
-		how["x-queue-mode"] = "lazy"
-	}
-	if s.Settings["priority_queues"] == "yes" {
-		how["x-max-priority"] = 2
+	if s.Twin != nil { // the owner's default may be another type
+		how[queueType] = "classic"
 	}
 	return how
 }

@@ -16,7 +16,10 @@ func (s *System) Join(ctx context.Context, n systems.Node, topic, channel string
 	if hasCode(err, amqp091.NotFound) || hasCode(err, amqp091.AccessRefused) {
 		return existing.Unusable(topic, err)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return s.copyPolicy(ctx, n, topic, channel)
 }
 
 // Leave implements systems.Leaver.
@@ -27,6 +30,6 @@ func (s *System) Leave(ctx context.Context, n systems.Node, topic, channel strin
 				return err
 			}
 		}
-		return nil
+		return s.removePolicy(ctx, n, topic, channel)
 	})
 }

@@ -57,6 +57,7 @@ type System struct {
 	shrunk       atomic.Bool  // a node has been removed from the cluster
 	queueMissing atomic.Bool  // in a consumer: its queue was not found, and is not declared again yet
 	created      sync.Map     // the set of subscriptions
+	policies     sync.Map     // names of the policies that copyPolicy has set
 	deleted      sync.Map     // names of the queues that a fault has deleted
 
 	mu      sync.Mutex
@@ -99,7 +100,7 @@ func (s *System) Promises() systems.Promises {
 	return p
 }
 
-func (s *System) quorum() bool { return s.Settings["queues"] == "quorum" }
+func (s *System) quorum() bool { return s.Setting("queues") == "quorum" }
 
 // Newest implements systems.Installer.
 func (*System) Newest(ctx context.Context) (string, error) {
@@ -350,8 +351,12 @@ func getAPI(ctx context.Context, n systems.Node, path string, out any) error {
 
 // listInVHost is getAPI for a list, such as "queues", without the items of other virtual hosts.
 func listInVHost(ctx context.Context, n systems.Node, list string, out any) error {
+	return queryInVHost(ctx, n, list, nil, out)
+}
+
+func queryInVHost(ctx context.Context, n systems.Node, list string, query map[string]string, out any) error {
 	var items []json.RawMessage
-	if err := getAPI(ctx, n, "/api/"+list, &items); err != nil {
+	if err := web.Get(ctx, withAPIUser(n), "/api/"+list, query, &items); err != nil {
 		return err
 	}
 	own := vhostOf(secure.Node(n))
@@ -411,6 +416,9 @@ func (s *System) Create(ctx context.Context, n systems.Node, topic, channel stri
 		return s.flushMetadata(c, topic)
 	})
 	if err != nil || channel == "" {
+		return err
+	}
+	if err := s.copyPolicy(ctx, n, topic, channel); err != nil {
 		return err
 	}
 	return s.flushDeclarations(ctx, n)
@@ -481,7 +489,7 @@ const deliveryLimit = 1_000_000_000
 func (s *System) queueArguments(more amqp091.Table) amqp091.Table {
 	how := s.classicArguments()
 	if s.quorum() {
-		how["x-queue-type"], how["x-quorum-initial-group-size"] = "quorum", s.Copies()
+		how["x-queue-type"], how["x-quorum-initial-group-size"] = "quorum", s.wantedNumber(groupSize)
 	}
 	if s.quorum() && !s.Redeclared {
 		how["x-delivery-limit"] = deliveryLimit
@@ -492,7 +500,7 @@ func (s *System) queueArguments(more amqp091.Table) amqp091.Table {
 
 // declareBound creates a queue, and binds it to a topic's exchange.
 func (s *System) declareBound(c *amqp091.Channel, topic, queue string, how amqp091.Table) error {
-	if _, err := c.QueueDeclare(queue, true, false, false, false, how); err != nil {
+	if _, err := c.QueueDeclare(queue, s.Wanted().Value(durable) != "false", false, false, false, how); err != nil {
 		return err
 	}
 	return c.QueueBind(queue, bindingKey(s.NamesOf(topic)), topic, false, nil)

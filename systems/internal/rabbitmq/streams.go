@@ -102,15 +102,15 @@ func (s *Streams) Create(ctx context.Context, n systems.Node, topic, channel str
 		return err
 	}
 	defer c.Close()
-	if err := c.Create(ctx, topic, s.Copies()); err != nil {
+	if err := c.Create(ctx, topic, s.Replicas()); err != nil {
 		if code, _ := errors.AsType[stream.Code](err); code.Denied() {
 			return secure.CreationDenied(topic, err)
 		}
 		return fmt.Errorf("create stream %s: %w", topic, err)
 	}
 	copies, err := c.Copies(ctx, topic)
-	if err == nil && (len(copies) < s.Copies() || copies[0] == "") {
-		err = fmt.Errorf("stream %s has %d of %d replicas", topic, len(copies), s.Copies())
+	if err == nil && (len(copies) < s.Replicas() || copies[0] == "") {
+		err = fmt.Errorf("stream %s has %d of %d replicas", topic, len(copies), s.Replicas())
 	}
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"pestle/internal/brokerapi"
@@ -66,6 +67,27 @@ func Post(ctx context.Context, n systems.Node, path string, query map[string]str
 	return call(ctx, quick, http.MethodPost, n, path, query, nil)
 }
 
+// Change sends a request with a JSON body, which may be nil, to the path that consists of the segments.
+// They may contain slashes. Any status of the class 200 is a success.
+func Change(ctx context.Context, n systems.Node, method string, body []byte, segments ...string) error {
+	client := clientOf(patient, n)
+	send := client.Send
+	client.Send = func(request *http.Request) (*http.Response, error) {
+		request.URL.RawPath = ""
+		for _, segment := range segments {
+			request.URL.RawPath += "/" + url.PathEscape(segment)
+		}
+		response, err := send(request)
+		if err == nil && response.StatusCode < http.StatusMultipleChoices {
+			response.StatusCode = http.StatusOK
+		}
+		return response, err
+	}
+	header := http.Header{"Content-Type": {"application/json"}}
+	_, err := client.Do(ctx, brokerapi.Request{Method: method, Path: "/" + strings.Join(segments, "/"), Header: header, Body: body})
+	return markRefusal(err)
+}
+
 // Client returns a client for the typed calls of a Pestle broker's API, with the timeout of Get.
 func Client(n systems.Node) brokerapi.Client { return clientOf(quick, n) }
 
@@ -84,6 +106,10 @@ func call(ctx context.Context, client *http.Client, method string, n systems.Nod
 		return fmt.Errorf("%w: target.running gives no http address for %s", errors.ErrUnsupported, n.Name)
 	}
 	_, err := clientOf(client, n).Decode(ctx, brokerapi.Request{Method: method, Path: path, Query: valuesOf(query)}, out)
+	return markRefusal(err)
+}
+
+func markRefusal(err error) error {
 	if status := brokerapi.StatusOf(err); status != 0 && status < http.StatusInternalServerError {
 		return refused{err}
 	}

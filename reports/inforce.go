@@ -1,0 +1,204 @@
+package reports
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pestle/internal/format"
+	"pestle/systems/target"
+)
+
+// This file words the settings that were in force, and the hints that follow from them.
+
+// describeOrigin returns a phrase that says who decided a property.
+func describeOrigin(p target.Property) string {
+	switch {
+	case p.Unknown != "":
+		return p.Unknown
+	case p.Origin == target.FromScenario:
+		return "the scenario's " + p.Source
+	case p.Policy:
+		return "your policy " + p.Source
+	case p.Origin == target.FromTopic:
+		return "your " + p.Source
+	case p.Origin == target.FromBroker && p.Key != "":
+		return "the broker's " + p.Key
+	case p.Origin == target.FromBroker:
+		return "the broker"
+	}
+	return "Pestle's choice"
+}
+
+// describeKind returns a phrase for some of the owner's topics.
+func describeKind(k target.TopicKind) string {
+	if len(k.Topics) == 0 {
+		if i := slices.IndexFunc(k.Properties, func(p target.Property) bool { return p.Policy }); i >= 0 {
+			return "a new one under your policy " + k.Properties[i].Source
+		}
+		return "a new one with the broker's defaults"
+	}
+	text := "your " + strings.Join(k.Topics, ", ")
+	if k.More > 0 {
+		text += " and " + strconv.Itoa(k.More) + " more"
+	}
+	return text
+}
+
+// twinSentences says what the workload's topic was a twin of, and what it was not. s may be nil.
+func twinSentences(s *target.Setup) (list []string) {
+	if s == nil || s.Twin == nil {
+		return nil
+	}
+	twin := s.Twin
+	if len(twin.Properties) > 0 {
+		recorded := ""
+		if s.Replayed {
+			recorded = ", as an earlier run recorded it"
+		}
+		list = append(list, "The topic is like "+describeKind(twin.TopicKind)+recorded+".")
+	}
+	switch {
+	case twin.Unseen == "":
+	case len(twin.Topics) == 0:
+		list = append(list, "Your own topics were not seen: "+twin.Unseen+".")
+	default:
+		list = append(list, "Some of your settings were not seen: "+twin.Unseen+".")
+	}
+	for _, p := range twin.Uncopied {
+		if own, has := twin.Properties.Find(p.Name); has {
+			list = append(list, "It has "+p.Name+"="+own.Value+", because this workload cannot run with "+p.Value+".")
+		}
+	}
+	return list
+}
+
+// untestedKinds returns a sentence about the owner's other kinds of topics, or "".
+func untestedKinds(s *target.Setup) string {
+	const named = 3
+	if s == nil || s.Twin == nil || len(s.Twin.Untested) == 0 {
+		return ""
+	}
+	var names []string
+	for _, k := range s.Twin.Untested {
+		names = append(names, describeKind(k))
+	}
+	if len(names) > named {
+		names = append(names[:named], format.Counted(int64(len(names)-named), "more kind"))
+	}
+	text := "Not tested: " + strings.Join(names, "; ") + "."
+	if slices.ContainsFunc(s.Twin.Untested, func(k target.TopicKind) bool { return k.Why == "" }) {
+		text += " Consecutive seeds take the kinds in turn."
+	}
+	return text
+}
+
+// settingsInForce returns the summary's lines about the settings. A verbose summary has each with its origin.
+func (s *summary) settingsInForce() (text string) {
+	setup := s.run.Setup
+	if setup == nil {
+		return ""
+	}
+	label := "settings"
+	var few target.Properties
+	for _, row := range setup.Settings {
+		if s.Verbose {
+			text += labelled(label, target.Properties{row.Property}.String()+onBrokers(row)+" ("+describeOrigin(row.Property)+")")
+			label = ""
+		} else if row.Matters {
+			few = append(few, row.Property)
+		}
+	}
+	if few != nil {
+		text = labelled(label, few.String())
+	}
+	if about := strings.TrimSpace(strings.Join(twinSentences(setup), " ") + " " + untestedKinds(setup)); about != "" {
+		text += labelled("twin", about)
+	}
+	return text
+}
+
+func onBrokers(row target.InForce) string {
+	if len(row.Brokers) == 0 {
+		return ""
+	}
+	return " on " + strings.Join(row.Brokers, ", ")
+}
+
+// setupView is the page's section about the settings.
+type setupView struct {
+	Sentences []string
+	Settings  []settingRow
+	Uncopied  []settingRow
+	Untested  []settingRow
+}
+
+type settingRow struct{ Name, Value, Origin string }
+
+// newSetupView returns nil if no settings were read.
+func newSetupView(s *target.Setup) *setupView {
+	if s == nil {
+		return nil
+	}
+	v := &setupView{Sentences: twinSentences(s)}
+	for _, row := range s.Settings {
+		origin := describeOrigin(row.Property)
+		if strings.Contains(row.File, ":") {
+			origin += ", " + row.File
+		}
+		v.Settings = append(v.Settings, settingRow{row.Name, cmp.Or(row.Value, "unknown") + onBrokers(row), origin})
+	}
+	if s.Twin == nil {
+		return v
+	}
+	for _, p := range s.Twin.Uncopied {
+		v.Uncopied = append(v.Uncopied, settingRow{p.Name, p.Value, describeOrigin(p)})
+	}
+	for _, k := range s.Twin.Untested {
+		v.Untested = append(v.Untested, settingRow{describeKind(k), k.Properties.String(), cmp.Or(k.Why, "another seed tests it")})
+	}
+	return v
+}
+
+// lossHints returns a hint for each setting that may explain a loss. setup may be nil. An eviction that was
+// seen explains it alone.
+func lossHints(t target.Target, setup *target.Setup, outage target.Outage, evicted bool) (hints []string, areOwners bool) {
+	if setup == nil {
+		return t.LossySettings(outage), false
+	}
+	for _, d := range t.DangersIn(setup) {
+		explains := d.Danger.After <= outage && d.Danger.After != target.NoOutage
+		if evicted {
+			explains = d.Danger.After == target.NoOutage
+		}
+		if explains && (t.ConfiguredByOwner() || d.Source == target.FlagsKey) {
+			hints = append(hints, describeDanger(d))
+			areOwners = areOwners || d.IsOwners()
+		}
+	}
+	switch {
+	case evicted:
+		return hints, areOwners
+	case t.ConfiguredByOwner():
+		return append(hints, t.LossyClientSettings(outage)...), areOwners
+	}
+	return append(hints, t.LossySettings(outage)...), areOwners
+}
+
+// describeDanger names a setting in its owner's words, with its place, its harm and its remedy.
+func describeDanger(d target.Endangered) string {
+	var place []string
+	if d.Origin != target.FromBroker || d.Policy {
+		place = append(place, describeOrigin(d.Property))
+	}
+	switch {
+	case strings.Contains(d.File, ":"):
+		place = append(place, d.File)
+	case d.File != "":
+		place = append(place, "the broker reports it; no line of "+d.File+" or the brokers' other files sets it")
+	case place == nil:
+		place = append(place, "the broker reports it")
+	}
+	return "The setting " + d.OwnersKey() + "=" + d.Value + onBrokers(*d.InForce) + " (" + strings.Join(place, ", ") + ") " + d.Danger.Why + ". " + d.Danger.Remedy
+}

@@ -1,0 +1,49 @@
+package driver
+
+import (
+	"slices"
+
+	"pestle/history"
+	"pestle/run/internal/brokers/inforce"
+	"pestle/systems"
+	"pestle/systems/target"
+)
+
+// readSetup reads the settings back from the brokers, once the topic and its first channels exist.
+func (l *runner) readSetup(nodes []systems.Node, channels []string) error {
+	system, reads := l.system.(systems.SettingsReader)
+	if !reads || !l.Plan.TestsBroker() || l.settingsAsked.Swap(true) {
+		return nil
+	}
+	settings, err := inforce.Read(l.ctx, system, l.Plan.Target, nodes, l.Plan.Workload.Topic, channels[len(channels)-1])
+	l.post(func() {
+		l.settings = settings
+		if err == nil {
+			l.watchEvictions(nodes)
+		}
+	})
+	return err
+}
+
+// setup returns what the run has learned of its brokers' settings, or nil.
+func (l *runner) setup() *target.Setup {
+	if l.settings == nil && l.Plan.Target.Twin == nil {
+		return nil
+	}
+	return &target.Setup{Settings: append([]target.InForce{}, l.settings...), Twin: l.Plan.Target.Twin, Replayed: l.twin.replayed}
+}
+
+// watchEvictions records each eviction of the topic, if the settings allow any.
+func (l *runner) watchEvictions(nodes []systems.Node) {
+	system, evicts := l.system.(systems.Evictor)
+	needsNoOutage := func(e target.Endangered) bool { return e.Danger.After == target.NoOutage }
+	if !evicts || !slices.ContainsFunc(l.Plan.Target.DangersIn(l.setup()), needsNoOutage) {
+		return
+	}
+	for _, n := range nodes {
+		note := history.Event{Ev: history.Note, What: history.NoteEvicted, Target: n.Name, Topic: l.Plan.Workload.Topic}
+		go inforce.WatchEvictions(l.ctx, system, n, note.Topic, func() {
+			l.post(func() { l.check(l.history.note(note)) })
+		})
+	}
+}

@@ -1,0 +1,187 @@
+package nats
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"pestle/systems"
+	"pestle/systems/internal/web"
+	"pestle/systems/target"
+)
+
+// This file reports the properties of the owner's streams, and says which the workload's stream gets.
+
+var _ systems.Imitator = System{}
+
+// Properties of a stream, and the last one of a server.
+const (
+	storage      = "storage"
+	replicaCount = "num_replicas"
+	retention    = "retention"
+	persistMode  = "persist_mode"
+	syncInterval = "sync_interval"
+)
+
+// Wanted implements systems.SettingsReader.
+func (s System) Wanted() target.Properties {
+	replicas := 1
+	if s.Setting("replicas") == "all" {
+		replicas = s.Copies()
+	}
+	list := target.Properties{
+		s.BySetting("storage", storage, s.Setting("storage")),
+		s.BySetting("replicas", replicaCount, strconv.Itoa(replicas)),
+		s.BySetting("retention", retention, s.Setting("retention")),
+	}
+	if interval, given := s.Settings[syncInterval]; given {
+		list = append(list, s.BySetting(syncInterval, syncInterval, map[string]string{"always": "always", "2m": "2m0s"}[interval]))
+	}
+	list = s.ByPrecedence(list)
+	canBeAsync := list.Value(storage) == "file" && list.Value(replicaCount) == "1"
+	return list.Only(func(p target.Property) bool { return p.Name != persistMode || canBeAsync })
+}
+
+// ObserveTopics implements systems.Imitator. A server has no defaults for a new stream.
+func (s System) ObserveTopics(ctx context.Context, n systems.Node, _ string) (seen target.Observed, err error) {
+	err = withJetStream(ctx, n, func(ctx context.Context, js jetstream.JetStream) error {
+		configs, err := s.listStreams(ctx, js)
+		for _, c := range configs {
+			if !isInternal(c) || c.Name == s.ExistingTopic {
+				seen.Topics = append(seen.Topics, target.TopicKind{Topics: []string{c.Name}, Properties: propertiesOf(c), Uncopied: limitsOf(c)})
+			}
+		}
+		return err
+	})
+	if errors.Is(err, nats.ErrPermissionViolation) {
+		return target.Observed{Unseen: "the account may not list the streams"}, nil
+	}
+	for i := range min(len(seen.Topics), mostExamined) {
+		seen.Topics[i].Uncopied = append(seen.Topics[i].Uncopied, deliveryLimits(ctx, n, seen.Topics[i].Topics[0])...)
+	}
+	return seen, err
+}
+
+// mostExamined is the number of streams whose consumers are asked for their limits.
+const mostExamined = 20
+
+// listStreams returns the configuration of target.existing_topic, or else of every stream.
+func (s System) listStreams(ctx context.Context, js jetstream.JetStream) (configs []jetstream.StreamConfig, err error) {
+	if s.ExistingTopic != "" {
+		stream, err := js.Stream(ctx, s.ExistingTopic)
+		if errors.Is(err, jetstream.ErrStreamNotFound) || errors.Is(err, jetstream.ErrInvalidStreamName) { // Join reports it
+			return nil, nil
+		} else if err != nil {
+			return nil, err
+		}
+		return []jetstream.StreamConfig{stream.CachedInfo().Config}, nil
+	}
+	all := js.ListStreams(ctx)
+	for info := range all.Info() {
+		configs = append(configs, info.Config)
+	}
+	return configs, all.Err()
+}
+
+// isInternal reports whether a stream is a key-value bucket, an object store, the server's own or a mirror.
+func isInternal(c jetstream.StreamConfig) bool {
+	isReserved := func(subject string) bool { return strings.HasPrefix(subject, "$") }
+	isBucket := strings.HasPrefix(c.Name, "KV_") && len(c.Subjects) == 0
+	return c.Mirror != nil || isBucket || slices.ContainsFunc(c.Subjects, isReserved)
+}
+
+func ofStream(stream, name, value string) target.Property {
+	return target.Property{Name: name, Value: value, Origin: target.FromTopic, Source: stream}
+}
+
+func propertiesOf(c jetstream.StreamConfig) target.Properties {
+	list := target.Properties{
+		ofStream(c.Name, storage, strings.ToLower(c.Storage.String())),
+		ofStream(c.Name, replicaCount, strconv.Itoa(max(1, c.Replicas))),
+		ofStream(c.Name, retention, strings.ToLower(c.Retention.String())),
+	}
+	if c.PersistMode == jetstream.AsyncPersistMode {
+		list = append(list, ofStream(c.Name, persistMode, "async"))
+	}
+	return list
+}
+
+func limitsOf(c jetstream.StreamConfig) (list target.Properties) {
+	if c.MaxAge > 0 {
+		list = append(list, ofStream(c.Name, "max_age", c.MaxAge.String()))
+	}
+	for _, limit := range []struct {
+		name  string
+		value int64
+	}{{"max_msgs", c.MaxMsgs}, {"max_bytes", c.MaxBytes}, {"max_msgs_per_subject", c.MaxMsgsPerSubject}} {
+		if limit.value > 0 {
+			list = append(list, ofStream(c.Name, limit.name, strconv.FormatInt(limit.value, 10)))
+		}
+	}
+	return list
+}
+
+// deliveryLimits returns the limits of a stream's consumers, as far as they can be read.
+func deliveryLimits(ctx context.Context, n systems.Node, stream string) (list target.Properties) {
+	var answer struct{ Consumers []jetstream.ConsumerInfo }
+	_ = withJetStream(ctx, n, func(ctx context.Context, js jetstream.JetStream) error { // they are only listed
+		return call(ctx, js, "CONSUMER.LIST."+stream, nil, &answer)
+	})
+	for _, c := range answer.Consumers {
+		if p := ofStream(stream, "max_deliver", strconv.Itoa(c.Config.MaxDeliver)); c.Config.MaxDeliver > 0 && !slices.Contains(list, p) {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+// ReadSettings implements systems.SettingsReader.
+func (System) ReadSettings(ctx context.Context, n systems.Node, topic, _ string) (list target.Properties, err error) {
+	err = withJetStream(ctx, n, func(ctx context.Context, js jetstream.JetStream) error {
+		stream, err := js.Stream(ctx, topic)
+		if err == nil {
+			list = propertiesOf(stream.CachedInfo().Config)
+		}
+		return err
+	})
+	if errors.Is(err, nats.ErrPermissionViolation) {
+		list, err = systems.Unread("the account may not read it", storage, replicaCount, retention), nil
+	} else if err != nil {
+		list = systems.Unread(err.Error(), storage, replicaCount, retention)
+	}
+	interval, intervalErr := readSyncInterval(ctx, n)
+	return append(list, interval...), errors.Join(err, intervalErr)
+}
+
+func readSyncInterval(ctx context.Context, n systems.Node) (target.Properties, error) {
+	if n.Call == "" {
+		return systems.Unread("only the monitoring port shows it", syncInterval), nil
+	}
+	var answer struct {
+		Config struct {
+			Dir      string        `json:"store_dir"`
+			Interval time.Duration `json:"sync_interval"`
+			Always   bool          `json:"sync_always"`
+		}
+	}
+	err := web.Get(ctx, web.Anonymous(n), "/jsz", nil, &answer)
+	switch c := answer.Config; {
+	case errors.Is(err, systems.ErrRefused):
+		return systems.Unread(err.Error(), syncInterval), nil
+	case err != nil:
+		return systems.Unread(err.Error(), syncInterval), err
+	case c.Dir == "": // the server only routes
+		return nil, nil
+	case c.Always:
+		return target.Properties{systems.Reported(syncInterval, "always")}, nil
+	case c.Interval == 0:
+		return systems.Unread("this release does not report it", syncInterval), nil
+	}
+	return target.Properties{systems.Reported(syncInterval, answer.Config.Interval.String())}, nil
+}
