@@ -42,6 +42,9 @@ func preflight(plan scenarios.Plan, world string, privileged bool) (notes []stri
 	if world != WorldProcess || privileged {
 		return nil, nil
 	}
+	if c := plan.Target.Config; c != nil {
+		return nil, fmt.Errorf("%w: without namespaces, the broker could reach the hosts and paths that %s names. %s", ErrWorld, c.Name(), process.HowToConfine)
+	}
 	var kinds []string
 	for _, kind := range process.PrivilegedFaults(plan) {
 		kinds = append(kinds, string(kind))

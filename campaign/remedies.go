@@ -17,7 +17,7 @@ import (
 // projectRemedies returns the settings of a Compose project that may explain a run's lost messages or
 // effects. Only a live run calls it, because the project's files may change afterwards.
 func projectRemedies(dir string, plan scenarios.Plan, verdict checker.Verdict) []string {
-	if plan.Compose == nil {
+	if plan.Compose == nil || plan.Target.Config != nil { // the file of target.config has hints in its own words
 		return nil
 	}
 	outages := outagesBeforeLoss(plan, verdict, func(observe func(*history.Event) error) error { return stream.Walk(dir, observe) })

@@ -15,12 +15,14 @@ import (
 	"pestle/checker"
 	"pestle/compose"
 	"pestle/faults"
+	"pestle/internal/secret"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/reports/subject"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/systems/catalog"
+	"pestle/systems/target"
 )
 
 // SubjectOf returns what a plan would test on this machine now. It starts nothing. A program that
@@ -48,6 +50,9 @@ func subjectOf(plan scenarios.Plan, world string, otherSeeds []scenarios.Plan) (
 	if worlds.IsSimulated(world) {
 		s.Version = release
 		return s, nil
+	}
+	if c := plan.Target.Config; c != nil {
+		s.AddParts(subject.Part{Name: c.Name(), Digest: ConfigDigest(c)})
 	}
 	if plan.Compose != nil {
 		s.Version = plan.Target.Version
@@ -150,6 +155,20 @@ func addSystemFile(s *subject.Subject, t scenarios.Target) {
 	d.Dir = ""
 	encoded, _ := json.Marshal(d) // cannot fail: it has only strings, numbers and lists
 	s.AddParts(subject.Part{Name: "the system file", Digest: fmt.Sprintf("%x", sha256.Sum256(encoded))})
+}
+
+// ConfigDigest identifies the settings of target.config, and none of its secrets. It is "" for nil.
+func ConfigDigest(c *target.Config) string {
+	if c == nil {
+		return ""
+	}
+	var finder secret.Finder
+	var settings []string
+	for _, name := range slices.Sorted(maps.Keys(c.Files)) {
+		finder.SearchFile(c.Files[name])
+		settings = append(settings, strings.Fields(c.Files[name])...) // a new comment moves the lines
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(finder.ForDigest("").Replace(strings.Join(settings, " ")))))
 }
 
 // addFaultPrograms adds the commands of faults, and what upgrades start.

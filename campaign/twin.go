@@ -2,6 +2,8 @@ package campaign
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"pestle/checker"
 	"pestle/compose"
@@ -59,6 +61,13 @@ func locateDangers(plan scenarios.Plan, setup *target.Setup) {
 
 // ownersFiles returns the files that configure a plan's brokers, the main one first.
 func ownersFiles(plan scenarios.Plan) []ownerfile.File {
+	if c := plan.Target.Config; c != nil {
+		files := []ownerfile.File{{Name: c.Name(), Text: c.Files[c.Name()]}}
+		for _, name := range slices.Sorted(maps.Keys(c.Included)) {
+			files = append(files, ownerfile.File{Name: c.Included[name], Text: c.Files[name]})
+		}
+		return files
+	}
 	if plan.Compose == nil {
 		return nil
 	}

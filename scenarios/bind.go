@@ -13,9 +13,8 @@ import (
 	"pestle/systems/target"
 )
 
-// bind builds a Scenario from the validated values of a scenario file. system is the content
-// of the file that target.file names, or nil.
-func bind(v form.Values, system *target.Description) Scenario {
+// bind builds a Scenario from the validated values of a scenario file.
+func bind(v form.Values, loaded Loaded) Scenario {
 	s := Scenario{
 		Name:     v.Text("name"),
 		About:    v.Text("about"),
@@ -25,6 +24,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 			Kind:       v.Text("target.kind"),
 			Version:    v.Text("target.version"),
 			Image:      v.Text(imageKey),
+			Config:     loaded.Config,
 			Durability: v.Text("target.durability"),
 			Flags:      v.List("target.flags", nil),
 			Program:    v.Text("target.program"),
@@ -41,7 +41,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 	if v.Text("target") == target.None {
 		s.Target = Target{Kind: target.None, Project: v.Has("compose.files")}
 	}
-	if system != nil {
+	if system := loaded.System; system != nil {
 		s.Target.Kind, s.Target.Description = target.FilePrefix+system.Name, system
 		s.nodes = []int64{int64(system.Nodes[0])}
 	}
@@ -75,7 +75,7 @@ func bind(v form.Values, system *target.Description) Scenario {
 	fill(v, "phases", 0, &s.phases, atLeast())
 	if !v.Has("phases.recovery") {
 		longest := 8 * second
-		if v.Has("compose.files") || s.Target.Image != "" {
+		if v.Has("compose.files") || s.Target.Image != "" || s.Target.Config != nil {
 			longest = composeRecovery
 		}
 		s.phases.Recovery = min(longest, v.Number("phases.quiet.for")*2/3)

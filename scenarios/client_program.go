@@ -98,6 +98,7 @@ func (p Plan) withoutClientDir() Plan {
 		program := *p.Workload.Program
 		program.Dir, p.Workload.Program = "", &program
 	}
+	p.Target.Config = p.Target.Config.Portable()
 	p = p.WithService(p.service().WithoutDir())
 	if p.Compose != nil {
 		project := *p.Compose

@@ -219,6 +219,8 @@ func (c *Compose) contradiction(t Target) (key, why string) {
 		return imageKey, "cannot be used with compose.files, which name the images; remove one of them"
 	case t.Image == "" && len(c.Files) == 0:
 		return "compose.files", "is missing or empty; list the Compose files"
+	case t.Config != nil && c.Allows(AllowNetwork):
+		return "compose.allow", "cannot have network with target.config, because the brokers could reach the hosts that the file names"
 	case len(brokers) == 0 && !t.Absent():
 		return "target.running", "is missing; list the project's brokers, such as [{service: queue, address: \"queue:5672\"}], or let pestle init --compose find them; for a queue that Pestle does not know, write target: none"
 	case slices.ContainsFunc(c.Others, func(name string) bool { return !form.ValidService(name) }):

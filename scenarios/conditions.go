@@ -49,7 +49,7 @@ func (s Scenario) choicesOf(setting string) []string {
 // meetsCondition reports whether the target's settings enable the line.
 func (s Scenario) meetsCondition(f faultLine) bool {
 	for _, c := range f.conditions() {
-		value := s.Target.Settings[c.setting]
+		value := s.Target.Choice(c.setting)
 		if choices := s.choicesOf(c.setting); value == "" && len(choices) > 0 {
 			value = choices[0]
 		}

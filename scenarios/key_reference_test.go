@@ -31,7 +31,7 @@ var keyReaders = []keyReader{
 	forServices: {
 		title: "Keys for services",
 		intro: "These keys test a service or a Compose project with `faults: standard`. Scenarios for brokers also use `name`, `target`, `workload` and `compose`.",
-		paths: strings.Fields(`name about worlds target target.kind target.version target.nodes target.image target.flags
+		paths: strings.Fields(`name about worlds target target.kind target.version target.nodes target.image target.config target.flags
 			target.running target.auth workload workload.topic workload.msg_timeout workload.send compose application standard
 			faults phases phases.warm_up phases.recovery phases.drain properties`),
 	},

@@ -58,7 +58,7 @@ func targetKeys() []form.Key {
 			sizes = append(sizes, int64(n))
 		}
 		for _, s := range k.Settings {
-			one := form.Key{Path: "target.settings." + s.Name, Shape: form.Drawn, Choices: s.Choices, About: "For " + k.Name + ": " + strings.TrimSuffix(s.About, ".") + "."}
+			one := form.Key{Path: "target.settings." + s.Name, Shape: form.Drawn, Choices: s.Choices, OrDuration: s.Durations != "", About: "For " + k.Name + ": " + strings.TrimSuffix(s.About, ".") + "."}
 			if len(s.Choices) == 0 {
 				one.Shape, one.Lo, one.Hi = form.Number, s.Least, s.Most
 			}
@@ -84,6 +84,7 @@ func targetKeys() []form.Key {
 	return slices.Concat(all, settings, []form.Key{
 		{Path: targetDrawKey, Shape: form.Choice, Choices: []string{"independent", pairwise}, Default: "independent", About: "How a seed picks from the lists in target.settings. With pairwise, consecutive seeds take turns, so that a few of them cover every pair of values of any two settings."},
 		{Path: imageKey, Shape: form.Text, Hi: maxPath, About: "The container image from which the brokers run, such as apache/kafka:4.0.0, in place of an installed release. It selects the docker world, and the faults are those of a Compose project."},
+		{Path: configKey, Shape: form.Text, Hi: maxPath, About: "The path of your own redis.conf, server.properties, nats-server.conf or rabbitmq.conf, with which the brokers start. A relative path starts at the scenario's directory. Pestle overrides only what ties the file to a machine, and pestle plan lists that. It requires target.image, or root and --world process."},
 		{Path: "target.flags", Shape: form.Flags, Hi: maxFlags, About: "Extra command-line flags for the brokers."},
 		{Path: "target.program", Shape: form.Text, Hi: maxPath, About: "The absolute path of another pestle binary, such as an older release, whose broker is tested. It applies only to target.kind: pestle, and cannot be used with --world sim. With --world docker, the binary must be statically linked and built with -tags chaos."},
 		{Path: "target.level", Shape: form.Number, Lo: 1, Hi: target.MaxLevel, About: "The feature level at which the cluster starts. The default is the highest. The level is raised by a fault that sets then: finalize, and by a fault that adds a broker. It applies only to target.kind: pestle."},

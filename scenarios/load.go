@@ -153,22 +153,30 @@ func Draft(system, name string) ([]byte, error) {
 	return []byte(draft(kind, name, string(source))), nil
 }
 
-// Parse is like Load for a scenario in memory. Errors use file as its name.
-func Parse(file string, source []byte, settings []string) (Scenario, error) {
-	return ParseWithSystem(file, source, settings, nil)
+// DraftForConfig returns a commented scenario with a name, which tests the configuration file at path.
+func DraftForConfig(file target.ConfigFile, name, path string) ([]byte, error) {
+	source, err := starters.ReadFile("starters/" + file.Kind + ".yaml")
+	if err != nil {
+		return nil, fmt.Errorf("there is no scenario for %s yet: %w", file.Kind, err)
+	}
+	return []byte(draftForConfig(file, name, path, string(source))), nil
 }
 
-// ParseWithSystem is like Parse, but uses the given description instead of reading the file
-// that target.file names. With nil it reads that file.
-func ParseWithSystem(file string, source []byte, settings []string, system *target.Description) (Scenario, error) {
-	s, err := parseWithSettings(file, source, settings, system)
+// Parse is like Load for a scenario in memory. Errors use file as its name.
+func Parse(file string, source []byte, settings []string) (Scenario, error) {
+	return ParseLoaded(file, source, settings, Loaded{})
+}
+
+// ParseLoaded is like Parse, but reads no file whose content loaded has.
+func ParseLoaded(file string, source []byte, settings []string, loaded Loaded) (Scenario, error) {
+	s, err := parseWithSettings(file, source, settings, loaded)
 	if err != nil { // it may quote a value
 		return s, hiderOfSettings(settings...).Error(err)
 	}
 	return s, nil
 }
 
-func parseWithSettings(file string, source []byte, settings []string, system *target.Description) (Scenario, error) {
+func parseWithSettings(file string, source []byte, settings []string, loaded Loaded) (Scenario, error) {
 	root, err := form.Parse(source, form.In(file))
 	if err != nil {
 		return Scenario{}, err
@@ -201,19 +209,22 @@ func parseWithSettings(file string, source []byte, settings []string, system *ta
 			err = firstError(err, set(root, setting))
 		}
 	}
-	if err = firstError(err, addLateDefaults(root), checkMisplacedAuth(root)); err != nil {
+	if err = firstError(err, addLateDefaults(root), checkMisplacedAuth(root), checkSettingNames(root)); err != nil {
 		return Scenario{}, err
 	}
-	if system, err = describedSystem(file, root, system); err != nil {
+	if loaded.System, err = describedSystem(file, root, loaded.System); err != nil {
 		return Scenario{}, err
 	}
-	v, err := form.Check(keysFor(system), root, "scenario")
+	v, err := form.Check(keysFor(loaded.System), root, "scenario")
 	if err != nil {
 		return Scenario{}, err
 	}
-	s := bind(v, system)
+	if loaded.Config, err = configIn(file, v, loaded.Config); err != nil {
+		return Scenario{}, err
+	}
+	s := bind(v, loaded)
 	if s.hasHazardFaults() {
-		if s, err = withHazardFaults(s, root, system); err != nil {
+		if s, err = withHazardFaults(s, root, loaded); err != nil {
 			return Scenario{}, err
 		}
 	}
@@ -243,7 +254,7 @@ func parseWithSettings(file string, source []byte, settings []string, system *ta
 }
 
 // withHazardFaults replaces "faults: hazards" in the file's tree with its lines, and binds the file again.
-func withHazardFaults(s Scenario, root *form.Node, system *target.Description) (Scenario, error) {
+func withHazardFaults(s Scenario, root *form.Node, loaded Loaded) (Scenario, error) {
 	if err := s.checkHazardFaults(); err != nil {
 		return s, err
 	}
@@ -267,11 +278,11 @@ func withHazardFaults(s Scenario, root *form.Node, system *target.Description) (
 		}
 		root.At("workload").At("channels").Append(channel)
 	}
-	v, err := form.Check(keysFor(system), root, "scenario")
+	v, err := form.Check(keysFor(loaded.System), root, "scenario")
 	if err != nil {
 		return s, err
 	}
-	s = bind(v, system)
+	s = bind(v, loaded)
 	s.mode = hazardFaults
 	return s, nil
 }
@@ -293,6 +304,27 @@ func authIn(file string, s Scenario) (*target.Auth, error) {
 		return path
 	})
 	return auth, firstError(err, failed)
+}
+
+// configIn reads the file that a scenario names in target.config, unless it has been loaded. It returns nil
+// if the scenario names none. A relative path starts where those of target.auth do.
+func configIn(scenario string, v form.Values, loaded *target.Config) (*target.Config, error) {
+	path, where := v.Text(configKey), v.Where[configKey]
+	if path == "" || loaded != nil {
+		return loaded, nil
+	}
+	kind := v.Text("target.kind")
+	if k, _ := target.Find(kind); !k.TakesConfig { // the kind was validated earlier
+		return nil, fmt.Errorf("%s: target.config does not apply to %s; set target.kind to the broker whose file it is", where, kind)
+	}
+	if !filepath.IsAbs(path) && !strings.HasPrefix(where, "--set target") {
+		path = filepath.Join(filepath.Dir(scenario), path)
+	}
+	file, err := target.ReadConfig(kind, path)
+	if err != nil {
+		return nil, fmt.Errorf("%s: target.config: %w", where, err)
+	}
+	return &file.Config, nil
 }
 
 // withPrograms completes the application and the Compose project of the scenario in a file.
@@ -429,7 +461,7 @@ func addLateDefaults(root *form.Node) (err error) {
 	if hasProject(root) && root.At(services.Key) != nil {
 		err = firstError(err, complete(root, projectWarmUp))
 	}
-	if hasProject(root) {
+	if hasProject(root) || root.At("target").At("config") != nil {
 		err = firstError(err, complete(root, phases))
 	}
 	if pace := services.DefaultPace(root); pace != "" {

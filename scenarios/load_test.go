@@ -234,7 +234,7 @@ func TestSettings(t *testing.T) {
 
 		{setting: "target.durability=memroy", want: `target.durability is "memroy"; did you mean "memory"? allowed: fsync, memory`},
 		{setting: "traget.durability=memory", want: `unknown key "traget" in the scenario; did you mean "target"? allowed: name, about, baseline, general, worlds, target, network, workload, compose, application, standard, files, phases, features, process, few, groups, faults, omits, restore, avoidable, avoid, episodes, unsupported, mix, properties, claims`},
-		{setting: "target.durabilty=memory", want: `unknown key "durabilty" in target; did you mean "durability"? allowed: kind, file, version, nodes, durability, settings, draw, image, flags, program, level, tls, running, existing_topic, disk, plant, knobs, auth`},
+		{setting: "target.durabilty=memory", want: `unknown key "durabilty" in target; did you mean "durability"? allowed: kind, file, version, nodes, durability, settings, draw, image, config, flags, program, level, tls, running, existing_topic, disk, plant, knobs, auth`},
 		{setting: "phases.recovery=6s", want: `phases.recovery is 6s, but a quiet window lasts only 5s, so progress could not be checked in it`},
 		{setting: "faults.1.times=3", want: `faults is a list of length 1; the index "1" must be in 0..0`},
 		{setting: "faults.first.times=3", want: `faults is a list of length 1; the index "first" must be in 0..0, or the name of an item`},

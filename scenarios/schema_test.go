@@ -180,7 +180,11 @@ func valueSchema(k form.Key) object {
 		name := text("^[a-z][a-z0-9-]{0,63}$")
 		return object{{"anyOf", []object{name, {{"type", "array"}, {"maxItems", k.Hi}, {"items", name}}}}}
 	case form.Drawn:
-		return object{{"anyOf", []object{{{"enum", k.Choices}}, {{"type", "array"}, {"minItems", 1}, {"uniqueItems", true}, {"items", object{{"enum", k.Choices}}}}}}}
+		one := object{{"enum", k.Choices}}
+		if k.OrDuration {
+			one = object{{"anyOf", []object{one, text("^" + durationForm + "$")}}}
+		}
+		return object{{"anyOf", []object{one, {{"type", "array"}, {"minItems", 1}, {"uniqueItems", true}, {"items", one}}}}}
 	case form.Choices:
 		return object{{"type", "array"}, {"minItems", k.Lo}, {"uniqueItems", true}, {"items", object{{"enum", k.Choices}}}}
 	case form.Flags:

@@ -1,12 +1,14 @@
 package scenarios
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
 
 	"pestle/checker"
+	"pestle/systems/target"
 )
 
 const withDrawnSettings = `
@@ -85,5 +87,27 @@ func TestAnExistingClusterIsNeverPurged(t *testing.T) {
 	s := mustParse(t, "target: {kind: nats, settings: {purges: finished}, running: [{address: '127.0.0.1:1'}]}\nfaults: [{kind: kill, target: consumer, for: 1s}]")
 	if value, set := expand(t, s, 1).Target.Settings["purges"]; set {
 		t.Errorf("the plan has purges=%s", value)
+	}
+}
+
+func TestAnUnknownSettingListsOnlyThoseOfItsSystem(t *testing.T) {
+	for _, name := range []string{"min.insync.replicas", "appendfsync"} {
+		_, err := Parse("s.yaml", []byte("name: s\ntarget: {kind: kafka, settings: {"+name+": always}}"), nil)
+		if text := fmt.Sprint(err); !strings.Contains(text, "target.flags") || !strings.Contains(text, "group_protocol") || strings.Contains(text, "sync_interval") {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
+func TestASyncIntervalCanBeAnyDuration(t *testing.T) {
+	for value, valid := range map[string]bool{"10s": true, "[always, 500ms, 1m30s]": true, "0s": false, "often": false} {
+		_, err := Parse("s.yaml", []byte("name: s\ntarget: {kind: nats, settings: {sync_interval: "+value+"}}"), nil)
+		if (err == nil) != valid {
+			t.Errorf("%s: got %v", value, err)
+		}
+	}
+	late := Target{Kind: "nats", Settings: map[string]string{"sync_interval": "10s"}}
+	if hints := late.LossySettings(target.PowerWasLost); len(hints) != 1 || !strings.Contains(hints[0], "sync_interval=10s") {
+		t.Errorf("the hints for a power loss are %q", hints)
 	}
 }

@@ -193,7 +193,7 @@ func FuzzSystemFile(f *testing.F) {
 			}
 			return
 		}
-		s, err := ParseWithSystem("s.yaml", []byte("name: s\ntarget: {file: x}\nfaults: []"), nil, d)
+		s, err := ParseLoaded("s.yaml", []byte("name: s\ntarget: {file: x}\nfaults: []"), nil, Loaded{System: d})
 		if err != nil {
 			t.Fatal(err)
 		}

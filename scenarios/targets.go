@@ -3,6 +3,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/form"
+	"pestle/systems/target"
 )
 
 // Fault targets that refer to a group of processes rather than to one by name.
@@ -287,4 +289,25 @@ func (s Scenario) beyondKind(brokers int) string {
 		return fmt.Sprintf(", and %s supports at most %d; use another shape", kind.Name, slices.Max(kind.Nodes))
 	}
 	return ""
+}
+
+// checkSettingNames refuses a setting that no built-in system has. It must run before form.Check, whose
+// error would list the settings of all systems.
+func checkSettingNames(root *form.Node) error {
+	t := root.At("target")
+	name, _ := t.At("kind").Scalar()
+	kind, err := target.Find(cmp.Or(name, target.Kinds()[0].Name))
+	if err != nil || t.At("file") != nil {
+		return nil //nolint:nilerr // form.Check reports the kind
+	}
+	given, _ := t.At("settings").Entries()
+	for _, e := range given {
+		has := func(k target.Kind) bool {
+			return slices.ContainsFunc(k.Settings, func(s target.Setting) bool { return s.Name == e.Name })
+		}
+		if !has(kind) && !slices.ContainsFunc(target.Kinds(), has) {
+			return fmt.Errorf("%s: %.100q in target.settings %s", e.Where, e.Name, kind.UnknownSetting(e.Name))
+		}
+	}
+	return nil
 }

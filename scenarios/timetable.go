@@ -97,6 +97,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 	if t.Image != "" && t.Version != "" {
 		what += " of release " + t.Version
 	}
+	if t.Config != nil {
+		what += ", configured by " + t.Config.Name()
+	}
 	if t.Program != "" {
 		what += ", binary " + t.Program
 	}
@@ -122,6 +125,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 			fmt.Fprintf(b, " %s=%s", name, t.Settings[name])
 		}
 		b.WriteByte('\n')
+	}
+	for _, line := range ConfigLines(t.Config) {
+		b.WriteString(line + "\n")
 	}
 	if p.Files != nil { // its script replaces the workload and the phases
 		return

@@ -107,7 +107,7 @@ func (s Scenario) checkWorlds() error {
 		return s.RunsIn(named[0])
 	case s.Target.InProject():
 		return s.RunsIn(WorldDocker)
-	case len(s.Target.Running) > 0, s.Target.Description != nil, s.most.demands().HasService:
+	case len(s.Target.Running) > 0, s.Target.Description != nil, s.Target.Config != nil, s.most.demands().HasService:
 		return s.RunsIn(WorldProcess)
 	}
 	return fmt.Errorf("%w; and no other value of --world can run the scenario: %w", s.RunsIn(WorldProcess), s.RunsIn(WorldDocker))
@@ -283,6 +283,8 @@ func targetRunsIn(world string, t Target, network bool) (path string, err error)
 		return "target", fmt.Errorf("--world %s cannot run images; use --world docker", world)
 	case !worlds.Has(world, worlds.ExistingCluster) && t.Existing():
 		return "target.running", fmt.Errorf("--world %s cannot connect to an existing cluster", world)
+	case t.Config != nil && isInstalledInContainers(world, t):
+		return configKey, fmt.Errorf("--world %s connects an installed broker to this machine's network, where it could reach the hosts that the file names; set target.image, or use --world process", world)
 	case !worlds.Has(world, worlds.UserPrograms) && t.Description != nil:
 		return "target.file", fmt.Errorf("--world %s cannot run a system that is described in a file; use --world process", world)
 	case !worlds.Has(world, worlds.TLS) && t.TLS:

@@ -37,7 +37,7 @@ func (Local) Present(s result.Scenario, settings []string) (hash string, now *su
 		return "", nil
 	}
 	parsed, _ := scenarios.Parse(file, text, settings) // a file that has become invalid has another hash
-	source := Source{File: file, Text: string(text), World: s.World, System: parsed.Target.Description}
+	source := Source{File: file, Text: string(text), World: s.World, Loaded: parsed.Loaded()}
 	if parsed.Target.Image != "" && s.Subject != nil && target.ValidVersion(s.Subject.Version) {
 		source.Release = s.Subject.Version // another release has another image, which the subject shows
 	}

@@ -8,11 +8,11 @@ import (
 	"io"
 	"slices"
 
+	"pestle/campaign"
 	"pestle/campaign/result"
 	"pestle/internal/worlds"
 	"pestle/reports"
 	"pestle/scenarios"
-	"pestle/systems/target"
 )
 
 // Source is one scenario of a campaign.
@@ -22,9 +22,7 @@ type Source struct {
 	Text  string `json:"text"`  // content of the file, copied so that later edits cannot affect the campaign
 	World string `json:"world"` // where the scenario runs, such as sim or process
 
-	// System is the content of the scenario's system file (target.file), or nil. Like Text,
-	// it is copied so that later edits cannot affect the campaign.
-	System *target.Description `json:"system,omitempty"`
+	scenarios.Loaded // the files that the scenario names, copied like Text
 
 	// Release is the release that the scenario's target.image holds, or "". Run fills it in.
 	Release string `json:"release,omitempty"`
@@ -32,7 +30,7 @@ type Source struct {
 
 // parse returns the scenario as it runs in its world and on its release.
 func (s Source) parse(settings []string) (scenarios.Scenario, error) {
-	scenario, err := scenarios.ParseWithSystem(s.File, []byte(s.Text), settings, s.System)
+	scenario, err := scenarios.ParseLoaded(s.File, []byte(s.Text), settings, s.Loaded)
 	if err != nil {
 		return scenario, err
 	}
@@ -41,11 +39,11 @@ func (s Source) parse(settings []string) (scenarios.Scenario, error) {
 
 func (s Source) inContainers() bool { return worlds.Has(s.World, worlds.Images) }
 
-// hash identifies the content of the scenario and of its system file. It ignores where the
-// system file is, so that shards from different machines can be merged.
+// hash identifies the content of the scenario and of the files that it names. It ignores where
+// those are, so that shards from different machines can be merged.
 func (s Source) hash() string {
 	if s.System == nil {
-		return hashOf([]byte(s.Text))
+		return hashOf([]byte(s.Text + campaign.ConfigDigest(s.Config)))
 	}
 	system := *s.System
 	system.Dir = ""

@@ -333,7 +333,7 @@ func (f campaignFlags) sources(notes io.Writer, args []string) ([]fleet.Source, 
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
-		list = append(list, fleet.Source{Name: s.Name, File: file, Text: string(text), World: world, System: s.Target.Description})
+		list = append(list, fleet.Source{Name: s.Name, File: file, Text: string(text), World: world, Loaded: s.Loaded()})
 	}
 	return list, nil
 }

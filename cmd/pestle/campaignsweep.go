@@ -22,7 +22,7 @@ func selectsTrials(override string) bool { return strings.HasPrefix(override, "f
 func (f *campaignFlags) applySweeps(flags *pflag.FlagSet, sources []fleet.Source) error {
 	f.sweeps = true
 	for _, source := range sources {
-		s, err := scenarios.ParseWithSystem(source.File, []byte(source.Text), f.set, source.System)
+		s, err := scenarios.ParseLoaded(source.File, []byte(source.Text), f.set, source.Loaded)
 		if err != nil {
 			return err
 		}

@@ -19,6 +19,7 @@ const waysToStart = `this directory has no Compose file, so say what to test:
 
   pestle init --compose FILE   your Compose project, with its broker and services
   pestle init --app go         a service, from an example: go, python, java, celery, outbox, jobs or compose
+  pestle init redis.conf       your broker's configuration file
   pestle init kafka            a broker; pestle init --help lists the others`
 
 func initCommand() *cobra.Command {
@@ -30,13 +31,16 @@ func initCommand() *cobra.Command {
 	var client, application string
 	var project projectFlags
 	cmd := &cobra.Command{
-		Use:   "init [SYSTEM]",
+		Use:   "init [SYSTEM | FILE]",
 		Short: "Write a scenario for your Compose project, service or broker",
 		Long: `Init writes a commented scenario into the current directory. It never
 overwrites your file. Without arguments, it uses the Compose file in that directory,
 as with --compose. If there is none, it lists the ways to start.
 
 With SYSTEM, it creates SYSTEM.yaml, a scenario that this broker should pass.
+
+With FILE, a redis.conf, server.properties, nats-server.conf or rabbitmq.conf, it
+creates SYSTEM-config.yaml, which tests the settings in that file.
 
 With --compose and --example, it starts a private copy of a Compose project,
 sends one piece of work, and follows it to its effect. It prints that path, and
@@ -107,6 +111,9 @@ Systems:
 			}
 			if systemFile {
 				return systemFileExample().write(cmd, args, asJSON)
+			}
+			if namesFile(args[0]) {
+				return initFromConfig(cmd, args[0], asJSON)
 			}
 			if _, err := target.Find(args[0]); err != nil {
 				return fmt.Errorf("%w. To test any other system, describe it in a system file: run pestle init --system-file, and see docs/guides/extending.md", err)

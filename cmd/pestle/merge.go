@@ -86,7 +86,7 @@ func (f campaignFlags) merge(cmd *cobra.Command, parts *fleet.Parts) (result.Cam
 		// not kept. The merge still works if the file is missing or has changed.
 		_, text, _ := scenarios.Read(s.File)
 		parsed, _ := scenarios.Parse(s.File, text, first.Settings)
-		sources = append(sources, fleet.Source{Name: s.Name, File: s.File, Text: string(text), World: s.World, System: parsed.Target.Description})
+		sources = append(sources, fleet.Source{Name: s.Name, File: s.File, Text: string(text), World: s.World, Loaded: parsed.Loaded()})
 		files = append(files, s.File)
 		if strings.Contains(first.Command, " --world "+s.World) {
 			f.world = s.World

@@ -103,7 +103,7 @@ func targetToCheck(file string, set []string) (target.Target, error) {
 			return target.Target{}, fmt.Errorf("--set %q: a check accepts only target.nodes=N, target.flags=[…] and target.settings.NAME=VALUE", scenarios.SealSettings([]string{setting})[0])
 		}
 	}
-	s, err := scenarios.ParseWithSystem(file, []byte("{name: check, target: {file: system}, faults: []}"), set, system)
+	s, err := scenarios.ParseLoaded(file, []byte("{name: check, target: {file: system}, faults: []}"), set, scenarios.Loaded{System: system})
 	if err != nil {
 		return target.Target{}, err
 	}

@@ -146,7 +146,7 @@ func (v Values) checkKey(n *Node, path string, k Key) error {
 		return err
 	case Drawn:
 		if n.kind == scalar {
-			got, err := checkScalar(n, path, Key{Path: k.Path, Shape: Choice, Choices: k.Choices, Verbatim: k.Verbatim})
+			got, err := checkScalar(n, path, Key{Path: k.Path, Shape: Choice, Choices: k.Choices, Verbatim: k.Verbatim, OrDuration: k.OrDuration})
 			v.of[path] = value{list: []string{got.text}}
 			return err
 		}
@@ -170,13 +170,23 @@ func (v Values) checkKey(n *Node, path string, k Key) error {
 	return err
 }
 
+// mostDurations is the longest list of a key with OrDuration.
+const mostDurations = 16
+
+// allows reports whether a text is one of the key's choices.
+func (k Key) allows(text string) bool {
+	return slices.Contains(k.Choices, text) || k.OrDuration && ValidDuration(text)
+}
+
 // checkStrings validates a list of strings and returns it.
 func checkStrings(n *Node, path string, k Key) ([]string, error) {
 	if n.kind != sequence {
 		return nil, wrongShapeError(n, path, k)
 	}
 	most := k.Hi
-	if k.Shape == Choices {
+	if k.Shape == Choices && k.OrDuration {
+		most = mostDurations
+	} else if k.Shape == Choices {
 		most = int64(len(k.Choices))
 	}
 	if got := int64(len(n.items)); got < k.Lo || got > most {
@@ -189,8 +199,8 @@ func checkStrings(n *Node, path string, k Key) ([]string, error) {
 			return nil, fmt.Errorf("%s: %s has a mapping, because YAML reads braces and a colon that way; put the item in quotes, as in %.70q", item.where, path, "{"+entries[0].Name+"}")
 		case item.kind != scalar || item.number && k.Shape != Command && !k.Verbatim:
 			return nil, wrongShapeError(item, path, k)
-		case k.Shape == Choices && !slices.Contains(k.Choices, item.text):
-			return nil, fmt.Errorf("%s: %s: unknown %s%s allowed: %s", item.where, path, quote(item.text), OrSemicolon(DidYouMean(item.text, k.Choices)), strings.Join(k.Choices, ", "))
+		case k.Shape == Choices && !k.allows(item.text):
+			return nil, fmt.Errorf("%s: %s: unknown %s%s allowed: %s", item.where, path, quote(item.text), OrSemicolon(DidYouMean(item.text, k.Choices)), k.listChoices())
 		case k.Shape == Choices && slices.Contains(list, item.text):
 			return nil, fmt.Errorf("%s: %s: %q is listed twice", item.where, path, item.text)
 		case k.Shape == Slugs && !ValidSlug(item.text), k.Shape == Flags && !ValidFlag(item.text), k.Shape == Command && !ValidWord(item.text):
@@ -272,7 +282,7 @@ func checkScalar(n *Node, path string, k Key) (value, error) {
 			ok = true
 		} else if k.Mapping != "" && !slices.Contains(k.Choices, n.text) {
 			return value{}, fmt.Errorf("%s: %s is %s%s allowed: %s, or a mapping with the key %s", n.where, path, quote(n.text), OrSemicolon(DidYouMean(n.text, k.Choices)), strings.Join(k.Choices, ", "), k.Mapping)
-		} else if !slices.Contains(k.Choices, n.text) {
+		} else if !k.allows(n.text) {
 			return value{}, fmt.Errorf("%s: %s is %s%s allowed: %s", n.where, path, quote(n.text), OrSemicolon(DidYouMean(n.text, k.Choices)), k.listChoices())
 		}
 	}

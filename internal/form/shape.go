@@ -57,12 +57,13 @@ type Key struct {
 	To   string
 	Fine bool // Whether a duration is drawn in microseconds even if its bounds are whole milliseconds.
 
-	Form     string // For the shape Any, a phrase that describes the allowed values.
-	Mapping  string // For the shape Choice, the required key of a mapping that is also allowed, or "". Such a mapping reads as this word.
-	Prefix   string // For the shape Choice, a prefix that makes any slug after it an allowed value.
-	Phrase   string // For the shape Choice, a description of the values with a space, which are then allowed too. The caller checks them.
-	OrList   bool   // For the shapes Map and Number, whether a List of Lo to Hi mappings is allowed too. Their keys are under Path[].
-	Verbatim bool   // Whether a choice that YAML reads as a number or boolean needs no quotes.
+	Form       string // For the shape Any, a phrase that describes the allowed values.
+	Mapping    string // For the shape Choice, the required key of a mapping that is also allowed, or "". Such a mapping reads as this word.
+	Prefix     string // For the shape Choice, a prefix that makes any slug after it an allowed value.
+	Phrase     string // For the shape Choice, a description of the values with a space, which are then allowed too. The caller checks them.
+	OrList     bool   // For the shapes Map and Number, whether a List of Lo to Hi mappings is allowed too. Their keys are under Path[].
+	OrDuration bool   // For the shape Drawn, whether a duration such as 10s is allowed besides the choices.
+	Verbatim   bool   // Whether a choice that YAML reads as a number or boolean needs no quotes.
 }
 
 // Table lists all keys of a file format. A mapping comes before its own keys.
@@ -182,7 +183,7 @@ func (k Key) Wanted() string {
 	case OneOf:
 		return "one of " + JoinNumbers(k.Set) + " or a list of them such as [" + JoinNumbers(k.Set[min(1, len(k.Set)-1):]) + "]"
 	case Drawn:
-		return "one of " + strings.Join(k.Choices, ", ") + " or a list of them"
+		return "one of " + k.listChoices() + " or a list of them"
 	case Choices:
 		return "a list of " + strings.Join(k.Choices, ", ")
 	case Flags:
@@ -242,6 +243,9 @@ func Pattern(path string) string {
 
 // listChoices lists the values of a key of the shape Choice.
 func (k Key) listChoices() string {
+	if k.OrDuration {
+		return strings.Join(k.Choices, ", ") + ", a duration such as 10s"
+	}
 	if k.Phrase != "" {
 		return strings.Join(k.Choices, ", ") + ", or " + k.Phrase
 	}

@@ -74,6 +74,12 @@ func scale(decimal string, size int64) (int64, bool) {
 	return n, true
 }
 
+// ValidDuration reports whether a text is a duration above zero, such as 1m30s.
+func ValidDuration(text string) bool {
+	length, ok := parseDuration(text)
+	return ok && length > 0
+}
+
 // FormatDuration formats nanoseconds in the largest unit that gives a whole number, in the
 // syntax of parseDuration. It uses ns if no larger unit fits.
 func FormatDuration(ns int64) string {

@@ -29,6 +29,7 @@ type child struct {
 	instance        bool          // an instance of the application
 	crashedBy       *faults.Fault // the fault that has killed the process and has yet to change its files, or nil
 	openFiles       int64         // limit on open files, or 0 for the harness's own limit
+	cell            *cell         // the mount namespace that confines it, or nil
 	clocks          vdso.Clocks
 
 	underTracer func(systems.Command) systems.Command // nil unless the next start is traced
@@ -49,7 +50,10 @@ type child struct {
 // spawner starts all child processes from one locked OS thread. The kernel ties a child's
 // parent-death signal to the thread that started it, so that thread must live as long as
 // the harness.
-type spawner struct{ starts chan func() }
+type spawner struct {
+	starts    chan func()
+	isPrivate bool // the thread has a mount namespace of its own
+}
 
 func newSpawner() *spawner {
 	n := &spawner{starts: make(chan func())}
@@ -94,7 +98,8 @@ func (n *spawner) start(c *child, at *bridge, secrets *secret.Hider) (*processgr
 		Scope: processgroup.OwnTree, DiesWithThread: true,
 		PipeStdin: true, Stdout: log.Input, Stderr: log.Input,
 		Via: func(cmd *exec.Cmd) error {
-			return n.do(func() error { return at.within(c.pod, cmd.Start) })
+			start := func() error { return c.cell.within(cmd.Start) }
+			return n.do(func() error { return at.within(c.pod, start) })
 		},
 	})
 	if err != nil {

@@ -23,6 +23,11 @@
 // the harness dies (platform.TetherGroup). Pauses and kills reach all descendants
 // (internal/processgroup), and the groups of those that a signal has found are tethered too.
 //
+// # The owner's configuration file
+//
+// A broker that starts with target.config has a network namespace whose only route is the run's subnet,
+// and a mount namespace in which only the run directory can be written. Without both, it does not start.
+//
 // # Faults
 //
 //   - Clock faults patch the vDSO of one broker's processes (faults/clock/vdso), and the patched

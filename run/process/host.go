@@ -55,6 +55,8 @@ type Host struct {
 	network    agent.Network // the processes' network namespaces, and the helpers that inject faults in them
 	networkErr error         // why network namespaces could not be created
 
+	cell *cell // the brokers' mount namespace; nil unless the host confines them
+
 	places map[string]place // of the application's instances, by name
 
 	volumes      map[string]*inject.Volume // dedicated volumes, by broker name
@@ -95,6 +97,9 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 	if err := h.makeNetwork(ctx); err != nil {
 		return err
 	}
+	if err := h.confine(); err != nil {
+		return err
+	}
 	if err := h.makePlaces(); err != nil {
 		return err
 	}
@@ -110,7 +115,7 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 			return err
 		}
 		if c := h.add(p.Name, command); p.Role == faults.Broker {
-			c.openFiles = l.Plan.OpenFiles
+			c.openFiles, c.cell = l.Plan.OpenFiles, h.cell
 		} else {
 			c.instance = p.IsInstance()
 			c.workload = !c.instance
@@ -427,6 +432,7 @@ func (h *Host) Close() error {
 		errs = append(errs, v.Release())
 	}
 	errs = append(errs, h.bridge.close(), h.releasePlaces())
+	h.cell.close()
 	h.spawner.close()
 	h.spawner = nil
 	return errors.Join(errs...)

@@ -8,6 +8,9 @@ import (
 // private moves the spawner's thread into a private mount namespace, which the children
 // inherit. Its mounts disappear when the last of them exits.
 func (n *spawner) private() error {
+	if n.isPrivate {
+		return nil
+	}
 	err := n.do(func() error {
 		if err := syscall.Unshare(syscall.CLONE_NEWNS); err != nil {
 			return err
@@ -17,5 +20,6 @@ func (n *spawner) private() error {
 	if err != nil {
 		return fmt.Errorf("create a mount namespace: %w", err)
 	}
+	n.isPrivate = true
 	return nil
 }

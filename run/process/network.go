@@ -28,16 +28,20 @@ func ofNetwork(f faults.Fault) bool {
 }
 
 // makeNetwork gives each process its own network namespace, with a helper process that
-// injects faults there, if the plan has network faults. If namespaces cannot be created,
-// all processes stay on the loopback device and Host.Can returns the reason.
+// injects faults there, if the plan has network faults. Confined brokers always get one. If
+// namespaces cannot be created, all processes stay on the loopback device and Host.Can returns the reason.
 func (h *Host) makeNetwork(ctx context.Context) error {
-	if len(h.external) > 0 || !slices.ContainsFunc(h.layout.Plan.Faults, ofNetwork) {
+	hasFaults := slices.ContainsFunc(h.layout.Plan.Faults, ofNetwork)
+	if len(h.external) > 0 || !hasFaults && !h.confines() {
 		return nil
 	}
 	if h.bridge, h.networkErr = h.spawner.makeBridge(); h.networkErr != nil {
 		return nil //nolint:nilerr // the run goes on without these faults, and is inconclusive
 	}
 	for n, p := range h.layout.Processes {
+		if !hasFaults && p.Role != faults.Broker {
+			continue
+		}
 		address, err := h.bridge.subnet.Pod(n)
 		if err != nil {
 			return err

@@ -1,7 +1,8 @@
 name: rabbitmq
-about: RabbitMQ with quorum queues and persistent messages.
+about: Three RabbitMQ nodes with quorum queues and persistent messages.
 target:
   kind: rabbitmq
+  nodes: 3
   settings: {queues: quorum, messages: persistent}
 
 workload:

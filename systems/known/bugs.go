@@ -67,7 +67,7 @@ func natsBugs() []signature {
 		system: "nats", trigger: []step{{kinds: "partition"}, {kinds: "pause", during: true}, {kinds: "power-loss", during: true}},
 		causes: lost + lostValues + "last-value/condition-ignored last-value/store-stuck position-consistency ack-position-order confirmed-finish",
 		evidence: func(s sighting) bool {
-			unsynced := slices.Contains([]string{"default", "2m"}, s.Target.Settings["sync_interval"])
+			unsynced := slices.Contains([]string{"default", "2m"}, s.Target.Choice("sync_interval"))
 			// Later messages get the positions of the lost ones.
 			return unsynced && droppedWrites.MatchString(s.last().Note) && s.ackedBetween(s.last().From-2*minute, s.last().To+minute)
 		},

@@ -223,6 +223,9 @@ func (t Target) Refuses(client string, needs ...Capability) (Refusal, bool) {
 			}
 			return byRunning(why), true
 		}
+		if k.cannotElsewhere[c] != "" && t.Config != nil {
+			return Refusal{"target.config", t.Config.Name(), "it depends on the type of your topics, which only the run learns"}, true
+		}
 		if why := k.cannotElsewhere[c]; why != "" && t.ConfiguredByOwner() {
 			return byRunning(why), true
 		}

@@ -14,8 +14,8 @@ const kafkaModel = "Apache Kafka 3.3 or later in KRaft mode. A channel is a cons
 
 func kafka() Kind {
 	return Kind{
-		Name: "kafka", port: 9092, About: "Apache Kafka", SharesTopics: true, SessionOutlivesKill: true,
-		product: "Kafka",
+		Name: "kafka", port: 9092, About: "Apache Kafka", SharesTopics: true, TakesConfig: true, SessionOutlivesKill: true,
+		product: "Kafka", flagExample: "--override=min.insync.replicas=2",
 		topics:  kafkaTopics(),
 		dangers: kafkaDangers, replicas: "replication.factor",
 		headline: []string{"partitions", "replication.factor", "min.insync.replicas", "acks"},

@@ -6,7 +6,7 @@ func nats() Kind {
 	const oneConsumer = "a work queue allows only one durable consumer for a subject"
 	const uncopied = "a stream with a source gets a message only after its acknowledgement"
 	return Kind{
-		Name: "nats", port: 4222, httpPort: 8222, About: "NATS with JetStream", SharesTopics: true,
+		Name: "nats", port: 4222, httpPort: 8222, About: "NATS with JetStream", SharesTopics: true, TakesConfig: true,
 		product: "NATS",
 		topics:  natsTopics(),
 		files:   fileLayout{size: 32_000, overhead: 34 + len("NATS/1.0\r\nNats-Msg-Id: \r\n\r\n"), named: true},
@@ -28,8 +28,8 @@ func nats() Kind {
 		Versions:     true,
 		Settings: []Setting{
 			{
-				Name: "sync_interval", About: "how often a server syncs its files to disk; best means always from 2.10 on, and 2m with kills in place of power losses for an older target.version; default is the same as 2m, but targets/nats then cuts the power of only one server", Choices: []string{"always", "2m", "best", "default"}, AtStart: true,
-				SyncsSince: map[string]string{"best": "2.10"},
+				Name: "sync_interval", About: "how often a server syncs its files to disk: always, or at an interval such as 10s or 2m; best means always from 2.10 on, and 2m with kills in place of power losses for an older target.version; default is the same as 2m, but targets/nats then cuts the power of only one server", Choices: []string{"always", "2m", "best", "default"}, AtStart: true,
+				Durations: "2m", SyncsSince: map[string]string{"best": "2.10"},
 			},
 			{Name: "storage", About: "where the stream stores its messages", Choices: []string{"file", "memory"}, property: "storage"},
 			{Name: "replicas", About: "whether the stream is replicated to three servers (all) or stored on only one (one)", Choices: []string{"all", "one"}, property: "replicas"},

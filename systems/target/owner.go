@@ -5,9 +5,9 @@ package target
 import "slices"
 
 // ConfiguredByOwner reports whether the brokers run with their owner's configuration, and not with
-// one that Pestle wrote: those of a Compose project and of an existing cluster. The workload's topic
-// is then a twin of the owner's.
-func (t Target) ConfiguredByOwner() bool { return t.ConfiguredElsewhere() }
+// one that Pestle wrote: those of a Compose project, of an existing cluster and of target.config. The
+// workload's topic is then a twin of the owner's.
+func (t Target) ConfiguredByOwner() bool { return t.ConfiguredElsewhere() || t.Config != nil }
 
 // leavesToOwner reports whether a setting has no default in plans of the target, because the twin decides it.
 func (t Target) leavesToOwner(s Setting) bool { return s.property != "" && t.ConfiguredByOwner() }

@@ -4,8 +4,8 @@ package target
 
 func redis() Kind {
 	return Kind{
-		Name: "redis", port: 6379, About: "Redis Streams", SharesTopics: true,
-		product: "Redis",
+		Name: "redis", port: 6379, About: "Redis Streams", SharesTopics: true, TakesConfig: true,
+		product: "Redis", flagExample: "--maxmemory=1gb",
 		dangers: redisDangers, headline: []string{"appendonly", "appendfsync", "maxmemory-policy"},
 		risks: []risk{
 			{setting: "appendonly", values: []string{"no"}, after: BrokerEnded, why: "keeps new messages only in memory", remedy: "yes", isReadBack: true},

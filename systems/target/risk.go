@@ -3,6 +3,7 @@
 package target
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -54,9 +55,9 @@ func (t Target) describeRisks(outage Outage, withReadBack bool) (list []string) 
 		if value == "" {
 			value = k.Settings[at].Choices[0]
 		}
-		unknown := (k.Settings[at].AtStart || r.unless != "") && t.ConfiguredElsewhere()
+		unknown := (k.Settings[at].AtStart || r.unless != "") && t.ConfiguredByOwner()
 		removed := r.unless != "" && strings.Contains(strings.Join(t.Flags, "="), r.unless)
-		if !slices.Contains(r.values, value) || outage < r.after || r.cluster && t.Size() == 1 || unknown || removed {
+		if !slices.Contains(r.values, cmp.Or(t.Choice(r.setting), value)) || outage < r.after || r.cluster && t.Size() == 1 || unknown || removed {
 			continue
 		}
 		if slices.Contains(k.Settings[at].Choices, r.remedy) {

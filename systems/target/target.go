@@ -1,8 +1,8 @@
 //det:ring0
 
 // Package target describes the systems under test as a scenario sees them: which systems
-// exist, their settings and their capabilities. It holds only data. The code that runs each
-// system is in a sibling package.
+// exist, their settings and their capabilities. It holds only data, and reads only the file of
+// target.config. The code that runs each system is in a sibling package.
 //
 //	kind, err := t.Describe()
 //	key, why := t.Contradiction() // target.disk, "applies only to …"
@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pestle/internal/form"
 	"pestle/internal/sidetopic"
 )
 
@@ -31,6 +32,9 @@ type Target struct {
 	// Image names the container image from which the brokers run. They are then listed
 	// in Running; see Target.Complete.
 	Image string `json:"image,omitempty"`
+
+	// Config is the owner's configuration file, with which the brokers start, or nil.
+	Config *Config `json:"config,omitempty"`
 
 	// Project says that the application of a target of the kind None runs in a Compose project.
 	Project bool `json:"project,omitempty"`
@@ -180,6 +184,9 @@ type Kind struct {
 	// capabilities that they lack without it.
 	WithoutHTTP Reasons
 
+	// TakesConfig reports whether the adapter supports target.config.
+	TakesConfig bool
+
 	// SharesTopics reports whether the adapter supports target.existing_topic.
 	SharesTopics bool
 
@@ -215,6 +222,8 @@ type Kind struct {
 	// workload.defer, to the reason. It is derived from the field Cannot.
 	Lacks map[string]string
 
+	flagExample string // A value of target.flags, or "".
+
 	port, httpPort int // The default ports for clients and of the admin API.
 }
 
@@ -225,6 +234,10 @@ type Setting struct {
 	Choices     []string // Allowed values; the first is the default.
 	Least, Most int64    // Bounds of a numeric setting; Least is the default.
 	AtStart     bool     // Whether it is applied at broker start, and so cannot be set for external brokers.
+
+	// Durations is the choice that any duration counts as in risks and conditions, or "" if the setting
+	// takes only its choices.
+	Durations string
 
 	// Optional reports that plans of earlier releases do not have the setting. The adapter
 	// treats a missing value as the default.
@@ -279,10 +292,39 @@ func (s Setting) byDefault() string {
 
 func (s Setting) takes(value string) bool {
 	if len(s.Choices) > 0 {
-		return slices.Contains(s.Choices, value)
+		return slices.Contains(s.Choices, value) || s.Durations != "" && form.ValidDuration(value)
 	}
 	n, err := strconv.ParseInt(value, 10, 64)
 	return err == nil && strconv.FormatInt(n, 10) == value && s.Least <= n && n <= s.Most
+}
+
+// Choice returns the value of a setting or, for a duration that is none of its choices, the choice that
+// it counts as.
+func (t Target) Choice(setting string) string {
+	value := t.Settings[setting]
+	if !form.ValidDuration(value) {
+		return value
+	}
+	if s := t.describeSetting(setting); s.Durations != "" && !slices.Contains(s.Choices, value) {
+		return s.Durations
+	}
+	return value
+}
+
+// UnknownSetting returns the clause that follows the key of a setting that the system lacks.
+func (k Kind) UnknownSetting(name string) string {
+	names := []string{"none"}
+	for i, s := range k.Settings {
+		names = append(names[:i], s.Name)
+	}
+	advice := "pass the broker's own options in target.flags"
+	if k.flagExample != "" {
+		advice += ", such as " + k.flagExample
+	}
+	if k.TakesConfig {
+		advice += ", or name its configuration file in target.config"
+	}
+	return "is not a setting of " + k.Name + form.OrSemicolon(form.DidYouMean(name, names)) + " " + advice + "; allowed: " + strings.Join(names, ", ")
 }
 
 // Find returns a built-in kind by its name. For the kind of a Target, which may be described
@@ -330,7 +372,7 @@ func (t Target) Complete() Target {
 	if len(k.Settings) > 0 {
 		all := map[string]string{}
 		for _, s := range k.Settings {
-			if !s.Unlisted && !t.leavesToOwner(s) && (!s.AtStart || !t.ConfiguredElsewhere()) {
+			if !s.Unlisted && !t.leavesToOwner(s) && (!s.AtStart || !t.ConfiguredByOwner()) {
 				all[s.Name] = s.byDefault()
 			}
 		}
@@ -348,6 +390,9 @@ func (t Target) Contradiction() (key, why string) {
 		return "target.kind", "is invalid: " + err.Error()
 	}
 	if key, why := t.checkImage(); key != "" {
+		return key, why
+	}
+	if key, why := t.checkConfig(k); key != "" {
 		return key, why
 	}
 	if key, why := t.checkAuth(k); key != "" {
@@ -417,6 +462,10 @@ func (t Target) checkSettings(k Kind) (key, why string) {
 			return "target.settings." + s.Name, fmt.Sprintf("is %s, which needs %s %s or later, but %s", t.Settings[s.Name], k.Name, since, t.describeRelease())
 		}
 		switch value, given := t.Settings[s.Name]; {
+		case s.AtStart && t.Config != nil:
+			if given {
+				return "target.settings." + s.Name, "cannot be used with target.config; set it in " + t.Config.Name() + " or in target.flags"
+			}
 		case s.AtStart && t.ConfiguredElsewhere():
 			if given {
 				return "target.settings." + s.Name, "applies only to brokers that Pestle starts; configure those in target.running yourself"
@@ -430,7 +479,7 @@ func (t Target) checkSettings(k Kind) (key, why string) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Settings)) {
 		if !slices.Contains(names, name) {
-			return "target.settings." + name, "is not a setting of " + k.Name
+			return "target.settings." + name, k.UnknownSetting(name)
 		}
 	}
 	return "", ""

@@ -21,7 +21,7 @@ func exactThresholdsSetting(low string) Setting {
 
 // forInstalled marks a setting that applies only to the brokers of an installed release.
 func forInstalled(s Setting) Setting {
-	s.About += "; plans for an image, a Compose project or an existing cluster leave this setting out"
+	s.About += "; plans for an image, a configuration file, a Compose project or an existing cluster leave this setting out"
 	s.Unlisted, s.installedOnly = true, true
 	return s
 }
@@ -57,7 +57,7 @@ func (t Target) FillingBody(topic string) (size int, withID bool) {
 // Ignores reports whether plans leave a setting out because Pestle cannot apply it to these
 // brokers. No guarantee depends on such a setting.
 func (t Target) Ignores(setting string) bool {
-	installed := len(t.Running) == 0 && t.Image == ""
+	installed := len(t.Running) == 0 && t.Image == "" && t.Config == nil
 	if installed || t.Description != nil {
 		return false
 	}

@@ -73,7 +73,7 @@ func natsTriggers() []Trigger {
 	const moves = "reassign set-replicas remove replace admin/peer-remove admin/update-stream"
 	hasInterest := func(t Target) bool { return t.mayHave("retention", "interest") }
 	syncsLate := func(t Target) bool {
-		return t.Settings["sync_interval"] == "default" || t.Settings["sync_interval"] == "2m"
+		return t.Choice("sync_interval") == "default" || t.Choice("sync_interval") == "2m"
 	}
 	return []Trigger{{
 		Bug: "nats-7549", Reason: "No files are damaged, because NATS then serves without acknowledged messages.",

@@ -81,7 +81,7 @@ var Pestle = Rings{
 	{Path: "pestle/history/random"},
 	{Path: "pestle/sim/internal/schedule"},
 	{Path: "pestle/systems/nsqclient", Drivers: []string{"sockets.go"}},
-	{Path: "pestle/systems/target"},
+	{Path: "pestle/systems/target", Drivers: []string{"config_files.go"}},
 	{Path: "pestle/workload"},
 }
 

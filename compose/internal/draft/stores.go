@@ -51,7 +51,7 @@ func (d *Draft) findStores() {
 		}
 	}
 	for _, c := range d.clusters {
-		if name := c.Nodes[0].Service; c.Client != "" && !d.chosen.Has(name) {
+		if name := c.Nodes[0].Service; c.Client != "" && !d.chosen.Has(name) && !slices.Contains(d.chosen.Doubtful, name) {
 			d.Stores = append(d.Stores, Store{name, c.Kind})
 		}
 	}

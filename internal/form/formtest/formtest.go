@@ -6,9 +6,10 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"pestle/internal/form"
 	"strings"
 	"testing"
+
+	"pestle/internal/form"
 )
 
 // Fill returns text with want in place of the content between the begin and end markers of
@@ -130,6 +131,9 @@ func Briefly(k form.Key) string {
 	case form.Command:
 		return "command"
 	case form.Drawn:
+		if k.OrDuration {
+			return "`" + strings.Join(k.Choices, "`, `") + "`, a duration, or a list of them"
+		}
 		return "`" + strings.Join(k.Choices, "`, `") + "`, or a list of them"
 	case form.Choices:
 		return "list of `" + strings.Join(k.Choices, "`, `") + "`"

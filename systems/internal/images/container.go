@@ -37,6 +37,7 @@ type Container struct {
 type File struct {
 	Path, Text string
 	Source     string // its path on this machine, or ""
+	Unsure     bool   // the container's command writes it, and Text may lack some of that
 }
 
 // Repository returns the last part of the image's name, without the tag.

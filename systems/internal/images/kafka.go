@@ -32,8 +32,7 @@ func kafkaProperties(b *broker) options {
 	o := options{}.addLines(b.textOf(`/(server|kafka)\.properties$`))
 	for _, arg := range b.args {
 		if strings.HasSuffix(arg, ".properties") {
-			b.needFiles(arg)
-			o.addLines(b.file(arg).Text)
+			o.addLines(b.readFile(arg, "the listeners, the login and the peers"))
 		}
 	}
 	env := map[string]string{}
@@ -225,13 +224,18 @@ func kafkaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, erro
 	switch {
 	case t.Settings["controller"] == "apart":
 		return Recipe{}, errors.New("target.settings.controller must be brokers")
+	case strings.Contains(repository(t.Image), "redpanda") && t.Config != nil:
+		return Recipe{}, errors.New("target.config does not apply, because Redpanda reads no server.properties")
 	case strings.Contains(repository(t.Image), "redpanda"):
 		return redpandaRecipe(t, n, at)
 	case matches(`(wurstmeister|strimzi|ubuntu|debezium)/`, t.Image):
 		return Recipe{}, errors.New("the image must take the variables of apache/kafka, confluentinc/cp-kafka or bitnami/kafka")
 	}
 	at.Dir = "/var/lib/kafka/data" // the volume of Apache's and Confluent's images
-	o := options{}.addLines(kafka.New(t).Configuration(n, at))
+	o := options{}
+	for key, value := range target.JavaProperties(kafka.New(t).Configuration(n, at)) {
+		o.add(key, value)
+	}
 	r, prefix := Recipe{Data: at.Dir, Env: map[string]string{"CLUSTER_ID": clusterID}, Files: kafkaLogging()}, "KAFKA_"
 	if isBitnami(t.Image) {
 		r, prefix = bitnamiKafka(t, o, at), "KAFKA_CFG_"
@@ -246,7 +250,7 @@ func kafkaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, erro
 	}
 	for key := range o {
 		if isBitnami(t.Image) && strings.ContainsAny(key, "-_") {
-			return r, fmt.Errorf("target.flags cannot set %s, because Bitnami's variables have no way to write - or _ in a key", key)
+			return r, fmt.Errorf("the broker cannot get %s, because Bitnami's variables have no way to write - or _ in a key", key)
 		}
 		r.Env[prefix+strings.NewReplacer(".", "_", "_", "__", "-", "___").Replace(strings.ToUpper(key))] = o.get(key)
 	}

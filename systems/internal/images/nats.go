@@ -2,7 +2,6 @@ package images
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"path"
 	"regexp"
@@ -70,8 +69,12 @@ func natsConfig(text string, env map[string]string) options {
 func readNATS(b *broker) bool {
 	flags := options{}.addFlags(slices.Concat(b.args, strings.Fields(b.Env["NATS_EXTRA_ARGS"])))
 	file := flags.get("c", "config")
-	if b.needFiles(file); len(b.args) == 0 {
+	if len(b.args) == 0 {
 		file = "nats-server.conf"
+	}
+	isImages := b.file(file).Path == "" && path.Base(file) == "nats-server.conf" && (len(b.args) > 0 || b.Repository() == "nats") // it has no JetStream
+	if b.needFiles(file); file != "" && !isImages && (len(b.args) > 0 || !isBitnami(b.Image)) {
+		b.readFile(file, "JetStream, the port and the login")
 	}
 	text := natsInclude.ReplaceAllStringFunc(b.file(file).Text, func(line string) string {
 		return "\n" + b.file(path.Join(path.Dir(file), natsInclude.FindStringSubmatch(line)[1])).Text
@@ -83,7 +86,7 @@ func readNATS(b *broker) bool {
 	}
 	b.peers = flags.get("routes") + " " + b.variable("NATS_CLUSTER_ROUTES", "NATS_CLUSTER_SEED_NODE")
 	for key := range o {
-		if strings.HasPrefix(key, "cluster.routes.") {
+		if matches(`^(cluster\.routes\.|gateway\.gateways\.\d+\.url)`, key) { // gateways share one JetStream
 			b.peers += " " + o.get(key)
 		}
 	}
@@ -92,9 +95,9 @@ func readNATS(b *broker) bool {
 	case b.Repository() == "nats-streaming":
 		b.refuse("runs NATS Streaming, which Pestle does not support; use the image nats with --jetstream")
 	case isOn(enabled) || strings.HasPrefix(enabled, "enable"):
-	case text == "" && (flags.get("c", "config") != "" && path.Base(file) != "nats-server.conf" || len(b.args) == 0 && b.Repository() != "nats"):
-		b.warn("The configuration file is not among the project's files, so JetStream, the port and the login are guesses.")
+	case b.isGuessed:
 	case cmp.Or(flags.get("cluster", "cluster_listen", "routes"), o.get("cluster")) != "":
+		b.onlyRoutes = true
 		b.refuse("runs NATS without JetStream, which stores no message; give every server of the cluster --jetstream, a --server_name of its own, " +
 			"the same --cluster_name, and --routes to the other servers, as in --routes=nats://SERVICE:6222")
 	default:
@@ -155,10 +158,13 @@ func logInToNATS(b *broker, flags, o options) {
 
 func natsRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, error) {
 	const file = configDir + "/nats.conf"
-	if t.Settings["sync_interval"] == "always" && systems.Before(t.Version, "2.10") {
-		return Recipe{}, errors.New("target.settings.sync_interval must be 2m, because NATS " + t.Version + " cannot sync every write")
+	server := nats.System{Target: t}
+	if err := server.CheckSyncInterval(t.Version); err != nil {
+		return Recipe{}, err
 	}
-	r := Recipe{Data: at.Dir, Command: append([]string{"-c", file}, t.Flags...), Files: map[string]string{file: nats.System{Target: t}.Configuration(n, at)}}
+	owners, files := t.Config.Texts(configDir)
+	files[file] = owners + server.Configuration(n, at)
+	r := Recipe{Data: at.Dir, Command: server.Arguments(file, n, at), Files: files}
 	if isBitnami(t.Image) { // its entry point takes no flags
 		r.Entrypoint = []string{"nats-server"}
 	}

@@ -151,10 +151,13 @@ func rabbitRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, err
 		}
 	}
 	const dir = "/etc/rabbitmq/conf.d" // its files are read in alphabetical order, and the last value counts
+	server := rabbitmq.New(t)
+	owners, files := server.OwnersFiles(dir)
+	files[dir+"/zz-pestle.conf"] = owners + config + server.PartitionConfig()
+	files[configDir+"/plugins"] = "[" + plugins + "].\n"
 	r := Recipe{
 		Data: "/var/lib/rabbitmq", Command: append([]string{"rabbitmq-server"}, t.Flags...),
-		Files: map[string]string{dir + "/zz-pestle.conf": config, configDir + "/plugins": "[" + plugins + "].\n"},
-		Env:   rabbitmq.New(t).Environment(systems.Node{Name: n.Name}),
+		Files: files, Env: server.Environment(systems.Node{Name: n.Name}),
 
 		secretVariable: rabbitmq.CookieVariable,
 	}

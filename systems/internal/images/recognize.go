@@ -27,6 +27,10 @@ type Cluster struct {
 	Client   string   // if it can be an application's store, the start of a shell command that logs in to it
 	Listing  []string // if it can be an application's store, the outline of a command that lists the effects; Pestle itself uses Client
 
+	// Doubtful lists the project's other brokers of this system that may belong to the cluster, although no
+	// setting that could be read says so. Warnings names them too.
+	Doubtful []string
+
 	Data map[string]string // by service, a data directory that the settings have moved out of the image's volumes
 }
 
@@ -79,6 +83,9 @@ type broker struct {
 
 	uncopied string // the warning for a cluster of several brokers, or ""
 	data     string // its entry in Cluster.Data, or ""
+
+	onlyRoutes bool // it stores nothing, so its Refusal counts only if that goes for its whole cluster
+	isGuessed  bool // some of its settings could not be read, so a missing one proves nothing
 }
 
 func (b *broker) refuse(format string, args ...any) {
@@ -86,6 +93,25 @@ func (b *broker) refuse(format string, args ...any) {
 }
 
 func (b *broker) warn(sentence string) { b.Warnings = append(b.Warnings, sentence) }
+
+// readFile returns the text of a configuration file that the broker's command names. guesses says what
+// is not known without all of it.
+func (b *broker) readFile(name, guesses string) string {
+	b.needFiles(name)
+	f := b.file(name)
+	switch {
+	case f.Unsure:
+		b.guess("The command of " + b.Service + " writes " + name + " in a way that Pestle cannot follow, so " + guesses + " are guesses.")
+	case f.Path == "":
+		b.guess("The configuration file is not among the project's files, so " + guesses + " are guesses.")
+	}
+	return f.Text
+}
+
+func (b *broker) guess(warning string) {
+	b.isGuessed = true
+	b.warn(warning)
+}
 
 // losesInKill warns of a setting that loses data in a kill, and keeps it for the run's diagnosis.
 func (b *broker) losesInKill(sentences string) {
@@ -96,6 +122,10 @@ func (b *broker) losesInKill(sentences string) {
 // Recognize returns the clusters among a project's containers, the likeliest system first.
 func Recognize(project []Container) (clusters []Cluster) {
 	taken := map[[2]string]bool{}
+	project = slices.Clone(project)
+	for i, c := range project {
+		project[i] = c.withWrittenFiles()
+	}
 	for _, s := range systemsByRank() {
 		var found []*broker
 		for _, c := range project {
@@ -105,10 +135,12 @@ func Recognize(project []Container) (clusters []Cluster) {
 				found, taken[key] = append(found, b), true
 			}
 		}
-		for len(found) > 0 {
+		for rest := slices.Clone(found); len(rest) > 0; {
 			var members []*broker
-			members, found = connected(found)
-			clusters = append(clusters, join(members))
+			members, rest = connected(rest)
+			cluster := join(members)
+			cluster.doubt(members, found)
+			clusters = append(clusters, cluster)
 		}
 	}
 	return clusters
@@ -179,14 +211,38 @@ func connected(all []*broker) (members, rest []*broker) {
 	return members, rest
 }
 
-func join(members []*broker) Cluster {
+// doubt warns of the brokers that are not members, but may be.
+func (c *Cluster) doubt(members, all []*broker) {
+	for _, other := range all {
+		mayBelong := func(b *broker) bool {
+			isCopy := matches(`(?i)replica|slave|secondary|follower`, other.Service)
+			return b.isGuessed || other.isGuessed || isCopy || b.NamedIn(other.Text()) && b.Service != b.Kind
+		}
+		if !slices.Contains(members, other) && !other.onlyRoutes && slices.ContainsFunc(members, mayBelong) {
+			c.Doubtful = append(c.Doubtful, other.Service)
+		}
+	}
+	if c.Doubtful != nil {
+		c.Warnings = append(c.Warnings, "No setting that Pestle could read makes "+strings.Join(c.Doubtful, " or ")+" a replica or a peer of "+
+			c.Nodes[0].Service+", so the test leaves that out. If it is one, add it to target.running.")
+	}
+}
+
+func join(connected []*broker) Cluster {
+	members := slices.DeleteFunc(slices.Clone(connected), func(b *broker) bool { return b.onlyRoutes })
+	if len(members) == 0 {
+		members = connected
+	}
 	c := members[0].Cluster
+	for _, b := range connected {
+		c.Needs = append(c.Needs, b.Service) // the brokers go again below
+	}
 	c.Data = map[string]string{}
 	for _, b := range members {
 		if !form.ValidAddress(b.node.Address) || b.node.HTTP != "" && !form.ValidAddress(b.node.HTTP) {
 			b.refuse("has a listener without a fixed host and port; set the variables that it uses, or write them out")
 		}
-		if len(members) < b.quorum {
+		if len(members) < b.quorum && !b.isGuessed {
 			b.warn(b.tooFew)
 		}
 		if len(members) > 1 && b.uncopied != "" {

@@ -42,14 +42,12 @@ func redisSettings(b *broker) options {
 	}
 	o.addLines(b.textOf(`/mounted-etc/.*\.conf$|^/redis-stack\.conf$`))
 	if len(b.args) > 0 && !strings.HasPrefix(b.args[0], "-") {
-		b.needFiles(b.args[0])
-		text := b.file(b.args[0]).Text
+		const guesses = "the port, the login, the replicas and the persistence"
+		text := b.readFile(b.args[0], guesses)
 		for _, included := range (options{}).addLines(text)["include"] {
-			o.addLines(b.file(included).Text)
+			o.addLines(b.readFile(included, guesses))
 		}
-		if o.addLines(text); text == "" {
-			b.warn("The configuration file is not among the project's files, so the port, the login and the persistence are guesses.")
-		}
+		o.addLines(text)
 	}
 	extra := ""
 	if !isOfficial(b.Image, "redis") {
@@ -64,6 +62,14 @@ func readRedis(b *broker) bool {
 	}
 	o := redisSettings(b)
 	b.node.Address, b.peers = b.at(o.get("port"), "6379"), o.get("replicaof", "slaveof")
+	isReplica := b.peers != "" && !strings.EqualFold(b.peers, "no one")
+	for _, c := range b.project { // a job may attach the replica
+		for line := range strings.Lines(c.script()) {
+			if primary := find(`(?i)\s(?:replica|slave)of\s+(\S+)\s+\d`, line); primary != "" && b.NamedIn(find(`-cli\s.*?-h\s+(\S+)`, line)) {
+				b.peers, b.Needs, isReplica = b.peers+" "+primary, append(b.Needs, c.Service), true
+			}
+		}
+	}
 	if o.get("port") == "0" {
 		b.node.Address = b.at(o.get("tls-port"))
 		b.useTLS(o.get("tls-cert-file"), cmp.Or(o.get("tls-auth-clients"), "yes") == "yes")
@@ -72,7 +78,7 @@ func readRedis(b *broker) bool {
 	if isOn(o.get("cluster-enabled")) || strings.HasSuffix(b.Repository(), "-cluster") {
 		b.refuse("is part of a sharded Redis Cluster, which Pestle does not support; test one primary, with or without replicas")
 	}
-	if b.peers == "" {
+	if !isReplica {
 		findRedisLosses(b, o)
 	}
 	for _, c := range b.project {
@@ -93,7 +99,12 @@ func readRedis(b *broker) bool {
 }
 
 func findRedisLosses(b *broker, o options) {
+	hasOwnFile := len(b.args) == 0 && !matches(`^(`+redisImages().images+`)$`, b.Repository())
+	if hasOwnFile && o.get("appendonly") == "" {
+		b.guess("The image of " + b.Service + " may have a configuration file, so the port, the login, the replicas and the persistence are guesses.")
+	}
 	switch {
+	case b.isGuessed:
 	case !isOn(o.get("appendonly")):
 		ignored := ""
 		if isOn(b.variable("REDIS_AOF_ENABLED", "VALKEY_AOF_ENABLED")) {
@@ -135,7 +146,14 @@ func redisRecipe(t target.Target, _ systems.Node, at systems.Site) (Recipe, erro
 	if t.Size() > 1 {
 		return Recipe{}, errors.New("target.nodes must be 1, because the images have no common way to run a sentinel")
 	}
-	return Recipe{Data: at.Dir, Entrypoint: redisEntrypoint(t.Image), Command: redis.System{Target: t}.Arguments(at.Dir, t.Version)}, nil
+	r := Recipe{Data: at.Dir, Entrypoint: redisEntrypoint(t.Image), Command: redis.System{Target: t}.Arguments(at.Dir, t.Version)}
+	if t.Config != nil { // the entry points take a first argument that ends in .conf for the server's
+		const file = configDir + "/redis.conf"
+		owners, files := t.Config.Texts(configDir)
+		files[file] = owners
+		r.Files, r.Command = files, append([]string{file}, r.Command...)
+	}
+	return r, nil
 }
 
 // redisEntrypoint returns the server's program if the image's own entry point takes no flags, or else nil.

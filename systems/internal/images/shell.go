@@ -15,12 +15,17 @@ import (
 type call struct {
 	words []string
 	input string // its heredoc
+
+	output        string // the file to which it prints, or ""
+	appends       bool
+	isConditional bool // it stands in an if, a case or a loop
 }
 
 // shellScript is the text of a script, with the container that runs it.
 type shellScript struct {
 	container Container
 	text      string
+	assigned  map[string]string // the variables that the script has set so far
 }
 
 // split returns the commands in all branches of a script, with the container's variables in place.
@@ -33,12 +38,23 @@ func (c Container) split(text string) (calls []call) {
 			statements = append(statements, statement)
 		}
 	}
-	script := shellScript{c, text}
+	script := shellScript{c, text, map[string]string{}}
+	var branchEnd uint // the offset at which the outermost if, case or loop ends
 	syntax.Walk(&syntax.File{Stmts: statements}, func(node syntax.Node) bool {
 		if statement, ok := node.(*syntax.Stmt); ok {
-			if words := script.wordsOf(statement.Cmd); len(words) > 0 {
-				calls = append(calls, call{words, script.heredocOf(statement)})
+			one := call{words: script.wordsOf(statement.Cmd), input: script.heredocOf(statement), isConditional: statement.Pos().Offset() < branchEnd}
+			one.output, one.appends = script.outputOf(statement)
+			if len(one.words) == 0 && one.output != "" { // a group of commands
+				one.words = []string{"{"}
 			}
+			if len(one.words) > 0 {
+				calls = append(calls, one)
+			}
+			script.assign(statement.Cmd)
+		}
+		switch node.(type) {
+		case *syntax.IfClause, *syntax.CaseClause, *syntax.ForClause, *syntax.WhileClause:
+			branchEnd = max(branchEnd, node.End().Offset())
 		}
 		_, isWord := node.(*syntax.Word)
 		return !isWord // a command inside a word only yields a value
@@ -66,6 +82,36 @@ func (s shellScript) wordsOf(command syntax.Command) (words []string) {
 		}
 	}
 	return words
+}
+
+// assign records the variables that a command sets for the rest of the script.
+func (s shellScript) assign(command syntax.Command) {
+	var assignments []*syntax.Assign
+	switch command := command.(type) {
+	case *syntax.CallExpr:
+		if len(command.Args) == 0 {
+			assignments = command.Assigns
+		}
+	case *syntax.DeclClause:
+		assignments = command.Args
+	}
+	const longest = 1 << 12 // A=$A$A doubles a value
+	for _, a := range assignments {
+		if value := s.expandWord(a.Value); a.Name != nil && !a.Naked && !a.Append && len(value) < longest {
+			s.assigned[a.Name.Value] = value
+		}
+	}
+}
+
+// outputOf returns the file to which a statement prints, or "".
+func (s shellScript) outputOf(statement *syntax.Stmt) (file string, appends bool) {
+	for _, redirect := range statement.Redirs {
+		isOutput := (redirect.Op == syntax.RdrOut || redirect.Op == syntax.AppOut) && (redirect.N == nil || redirect.N.Value == "1")
+		if name := s.expandWord(redirect.Word); isOutput && !strings.HasPrefix(name, "/dev/") {
+			file, appends = name, redirect.Op == syntax.AppOut
+		}
+	}
+	return file, appends
 }
 
 func (s shellScript) heredocOf(statement *syntax.Stmt) string {
@@ -130,10 +176,14 @@ func (s shellScript) variable(name string) string {
 	if user, isHome := strings.CutPrefix(name, "HOME "); isHome {
 		return "~" + user
 	}
+	if value, isSet := s.assigned[name]; isSet {
+		return value
+	}
 	return s.container.Env[name]
 }
 
-// substitute writes the file for $(cat FILE) and $(<FILE). Any other command stays as it is.
+// substitute writes the file for $(cat FILE) and $(<FILE), also if a fallback follows. Any other command
+// stays as it is.
 func (s shellScript) substitute(out io.Writer, substitution *syntax.CmdSubst) error {
 	text := s.sourceOf(substitution)
 	if name := fileRead(substitution); name != nil {
@@ -149,6 +199,9 @@ func fileRead(substitution *syntax.CmdSubst) *syntax.Word {
 		return nil
 	}
 	statement := substitution.Stmts[0]
+	if either, ok := statement.Cmd.(*syntax.BinaryCmd); ok && either.Op == syntax.OrStmt {
+		statement = either.X
+	}
 	switch command := statement.Cmd.(type) {
 	case nil:
 		if len(statement.Redirs) == 1 && statement.Redirs[0].Op == syntax.RdrIn {

@@ -29,14 +29,16 @@ func unquote(s string) string {
 // place of its call. A call without words stands for the image's own command.
 func (c Container) calls() (list []call) {
 	scripts := 16 // the most that are read, because they may call each other
-	var add func(words []string, input string)
-	add = func(words []string, input string) {
+	var add func(one call)
+	add = func(one call) {
+		words := one.words
 		for ; len(words) > 0; words = words[1:] {
-			if script := c.scriptRunBy(words, input); script != "" && scripts > 0 && len(script) < 1<<16 {
+			if script := c.scriptRunBy(words, one.input); script != "" && scripts > 0 && len(script) < 1<<16 {
 				scripts--
 				for _, inner := range c.split(script) {
 					if len(inner.words) > 1 || !wrapper.MatchString(inner.words[0]) || matches(`entrypoint|^[^=]*sh$`, inner.words[0]) {
-						add(inner.words, inner.input)
+						inner.isConditional = inner.isConditional || one.isConditional
+						add(inner)
 					}
 				}
 				return
@@ -48,9 +50,10 @@ func (c Container) calls() (list []call) {
 				break
 			}
 		}
-		list = append(list, call{words, input})
+		one.words = words
+		list = append(list, one)
 	}
-	add(c.Command, "")
+	add(call{words: c.Command})
 	return list
 }
 

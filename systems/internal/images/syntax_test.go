@@ -71,7 +71,7 @@ func FuzzSyntax(f *testing.F) {
 			return
 		}
 		if got := shell("").split("a '" + text + "'"); len(got) != 1 || got[0].words[1] != text {
-			t.Errorf("a quoted word became %q", got)
+			t.Errorf("a quoted word became %+v", got)
 		}
 		if got := natsConfig("a { b: '"+text+"' }", nil).get("a.b"); got != text {
 			t.Errorf("a quoted value became %q", got)

@@ -70,7 +70,8 @@ func (s *System) Prepare(ctx context.Context, at systems.Site) error {
 			if output, err := exec.CommandContext(ctx, format[0], format[1:]...).CombinedOutput(); err != nil {
 				return fmt.Errorf("format the data directory of %s: %w: %s", n.Name, err, output)
 			}
-			return nil
+			// Only now does the file get the owner's text, because nothing confines the tool.
+			return os.WriteFile(file, []byte(s.Configuration(n, at)), 0o644)
 		})
 	}
 	return all.Wait()
@@ -106,11 +107,13 @@ func propertiesOf(n systems.Node, at systems.Site) string {
 // Command implements systems.System.
 func (s *System) Command(n systems.Node, at systems.Site) (systems.Command, error) {
 	args, err := s.java("kafka.Kafka", append([]string{propertiesOf(n, at)}, s.Flags...)...)
+	if err == nil && s.Config != nil { // it unpacks its codecs, and can write nowhere else
+		args = slices.Insert(args, 1, "-Djava.io.tmpdir="+at.Dir)
+	}
 	return systems.Command{Args: args}, err
 }
 
-// properties returns the contents of a node's configuration file. The values follow the
-// usual recommendations for operators.
+// properties returns Pestle's part of a node's configuration file.
 func (s *System) properties(n systems.Node, at systems.Site) string {
 	voters, dynamic := s.controllers(at), s.dynamicQuorum(at)
 	controls := n.TCP == "" || dynamic || len(voters) == 0 && !n.Spare
@@ -134,9 +137,8 @@ func (s *System) properties(n systems.Node, at systems.Site) string {
 	if controls {
 		roles, listeners = append(roles, "controller"), append(listeners, "CONTROLLER://"+n.Peer)
 	}
-	copies := len(founders(at))
 	var text strings.Builder
-	for _, p := range append([][2]any{
+	for _, p := range slices.Concat([][2]any{
 		{"process.roles", strings.Join(roles, ",")},
 		{"node.id", n.Number},
 		{quorumKey, strings.Join(quorum, ",")},
@@ -145,6 +147,22 @@ func (s *System) properties(n systems.Node, at systems.Site) string {
 		{"inter.broker.listener.name", "PLAINTEXT"},
 		{"listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"},
 		{"log.dirs", at.Data(n)},
+	}, s.safeProperties(at), s.chosenProperties(n)) {
+		fmt.Fprintf(&text, "%s=%v\n", p[0], p[1])
+	}
+	if n.TCP != "" {
+		fmt.Fprintf(&text, "advertised.listeners=PLAINTEXT://%s\n", n.TCP) // a dedicated controller must not set this key, even to ""
+	}
+	return text.String()
+}
+
+// safeProperties returns the values that operators are usually advised to set. An owner's file gets none.
+func (s *System) safeProperties(at systems.Site) [][2]any {
+	if s.Config != nil {
+		return nil
+	}
+	copies := len(founders(at))
+	return [][2]any{
 		{"message.max.bytes", maxBatchBytes},
 		{"auto.create.topics.enable", s.Undeclared},
 		{"default.replication.factor", copies},
@@ -159,16 +177,13 @@ func (s *System) properties(n systems.Node, at systems.Site) string {
 		{"share.coordinator.state.topic.min.isr", majority(copies)},
 		{"group.initial.rebalance.delay.ms", 0},
 		{"group.min.session.timeout.ms", 1000},
-	}, s.chosenProperties(n)...) {
-		fmt.Fprintf(&text, "%s=%v\n", p[0], p[1])
 	}
-	if n.TCP != "" {
-		fmt.Fprintf(&text, "advertised.listeners=PLAINTEXT://%s\n", n.TCP) // a dedicated controller must not set this key, even to ""
-	}
-	return text.String()
 }
 
 func majority(copies int) int { return copies/2 + 1 }
 
-// Configuration returns the properties of a broker that runs from an image.
-func (s *System) Configuration(n systems.Node, at systems.Site) string { return s.properties(n, at) }
+// Configuration returns the text of a node's configuration file: the owner's, if any, and then Pestle's.
+func (s *System) Configuration(n systems.Node, at systems.Site) string {
+	owners, _ := s.Config.Texts(at.Dir) // the format has no includes
+	return owners + s.properties(n, at)
+}

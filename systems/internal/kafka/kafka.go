@@ -102,7 +102,7 @@ func (s *System) reader(config workload.ClientConfig, report func(workload.Event
 		report: report, route: s.through(config.Brokers), session: sessionTimeout, memberID: newID(),
 		reading: reading{committed: config.Committed || s.transactional(), follower: s.Settings["read_from"] == "follower"},
 	}
-	if s.ConfiguredElsewhere() {
+	if s.ConfiguredByOwner() {
 		c.session = externalSessionTimeout
 	}
 	if s.Settings["positions"] == "reader" {

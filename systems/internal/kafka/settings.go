@@ -24,7 +24,7 @@ const preallocatedSegment = 16 << 20
 // chosenProperties returns the properties of a node that depend on the settings.
 func (s *System) chosenProperties(n systems.Node) (list [][2]any) {
 	set := func(key string, value any) { list = append(list, [2]any{key, value}) }
-	if s.Settings["timeouts"] != "default" { // so that a one-minute run sees several leader changes
+	if s.Settings["timeouts"] != "default" && s.Config == nil { // so that a one-minute run sees several leader changes
 		set("broker.session.timeout.ms", 3000)
 		set("broker.heartbeat.interval.ms", 500)
 	}

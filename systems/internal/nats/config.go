@@ -19,19 +19,33 @@ func configOf(n systems.Node, at systems.Site) string { return filepath.Join(at.
 // Prepare implements systems.System. It writes a configuration file for each server.
 func (s System) Prepare(ctx context.Context, at systems.Site) error {
 	version := s.resolvedVersion(ctx)
-	if s.Settings["sync_interval"] == "always" && systems.Before(version, syncsSince) {
-		return fmt.Errorf("NATS %s does not support sync_interval: always, which needs 2.10 or later; set target.settings.sync_interval=2m", version)
+	if err := s.CheckSyncInterval(version); err != nil {
+		return err
 	}
+	owners, included := s.Config.Texts(at.Dir)
 	for _, n := range at.Nodes {
-		if err := os.WriteFile(configOf(n, at), []byte(s.config(n, at, s.syncsAlways(version))), 0o644); err != nil {
+		if err := os.WriteFile(configOf(n, at), []byte(owners+s.config(n, at, s.syncsAlways(version))), 0o644); err != nil {
 			return fmt.Errorf("configure %s: %w", n.Name, err)
 		}
 	}
-	return nil
+	return systems.WriteFiles(included)
 }
 
 // syncsSince is the first release that can sync every write.
 const syncsSince = "2.10"
+
+// CheckSyncInterval returns an error if a release cannot sync as the settings say.
+func (s System) CheckSyncInterval(version string) error {
+	if interval := s.Settings["sync_interval"]; (interval == "always" || s.hasOwnInterval()) && systems.Before(version, syncsSince) {
+		return fmt.Errorf("NATS %s does not support sync_interval: %s, which needs 2.10 or later; set target.settings.sync_interval=2m", version, interval)
+	}
+	return nil
+}
+
+// hasOwnInterval reports whether the setting sync_interval is another duration than NATS's default.
+func (s System) hasOwnInterval() bool {
+	return s.Choice("sync_interval") != s.Settings["sync_interval"]
+}
 
 // syncsAlways reports whether the servers of a release are configured to sync every write.
 func (s System) syncsAlways(version string) bool {
@@ -39,13 +53,22 @@ func (s System) syncsAlways(version string) bool {
 	return setting == "always" || setting == "best" && !systems.Before(version, syncsSince)
 }
 
-// config returns the text of a server's configuration file.
+// config returns the text of a server's configuration file, or what follows the owner's text in it.
 func (s System) config(n systems.Node, at systems.Site, syncAlways bool) string {
+	text := fmt.Sprintf("server_name: %s\nlisten: %q\nhttp: %q\n", n.Name, n.TCP, n.HTTP)
+	if len(at.Nodes) > 1 {
+		text += fmt.Sprintf("accounts { $SYS { users: [{user: %q, password: %q}] } }\n", systemUser, systemPassword)
+	}
+	if s.Config != nil {
+		return text
+	}
 	sync := ""
 	if syncAlways {
 		sync = ", sync_interval: always"
+	} else if s.hasOwnInterval() {
+		sync = fmt.Sprintf(", sync_interval: %q", s.Settings["sync_interval"])
 	}
-	text := fmt.Sprintf("server_name: %s\nlisten: %q\nhttp: %q\njetstream { store_dir: %q%s }\n", n.Name, n.TCP, n.HTTP, at.Data(n), sync+s.encryption())
+	text += fmt.Sprintf("jetstream { store_dir: %q%s }\n", at.Data(n), sync+s.encryption())
 	text += "max_payload: 2MB\n"                                    // fits the workload's largest message (1 MiB) plus its header
 	text += "lame_duck_grace_period: 1s\nlame_duck_duration: 30s\n" // an upper bound: a server closes at least one client per second
 	if interval := s.Settings["ping_interval"]; interval != "" {
@@ -53,9 +76,21 @@ func (s System) config(n systems.Node, at systems.Site, syncAlways bool) string 
 	}
 	if len(at.Nodes) > 1 {
 		text += fmt.Sprintf("cluster { name: pestle, listen: %q, routes: [%s] }\n", n.Peer, strings.Join(routes(n, at), ", "))
-		text += fmt.Sprintf("accounts { $SYS { users: [{user: %q, password: %q}] } }\n", systemUser, systemPassword)
 	}
 	return text
+}
+
+// Arguments returns the flags of a server with a configuration file. What belongs into a block of the
+// owner's text is a flag, because a second block would replace the first.
+func (s System) Arguments(file string, n systems.Node, at systems.Site) []string {
+	args := []string{"-c", file}
+	if s.Config != nil {
+		args = append(args, "--jetstream", "--store_dir", at.Data(n))
+	}
+	if s.Config != nil && len(at.Nodes) > 1 {
+		args = append(args, "--cluster_name", "pestle", "--cluster", "nats://"+n.Peer, "--routes", strings.Join(routes(n, at), ","))
+	}
+	return append(args, s.Flags...)
 }
 
 // The keys of a server that encrypts, as its configuration file quotes them.

@@ -113,7 +113,7 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	if err != nil {
 		return systems.Command{}, err
 	}
-	return systems.Command{Args: append([]string{program, "-c", configOf(n, at)}, s.Flags...)}, nil
+	return systems.Command{Args: append([]string{program}, s.Arguments(configOf(n, at), n, at)...)}, nil
 }
 
 // Ready implements systems.System.

@@ -39,7 +39,7 @@ func (s System) TopicRules(t systems.SideTopic) []string {
 	if t.Settings["limit"] != "none" {
 		rules = append(rules, sidetopic.RuleLimit)
 	}
-	if interval := s.Settings["sync_interval"]; interval == "2m" || interval == "default" {
+	if interval := s.Choice("sync_interval"); interval == "2m" || interval == "default" {
 		rules = append(rules, sidetopic.RuleUnsynced)
 	}
 	return rules

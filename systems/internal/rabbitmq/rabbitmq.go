@@ -217,23 +217,25 @@ func portFor(purpose string) string {
 
 // Prepare implements systems.System.
 func (s *System) Prepare(_ context.Context, at systems.Site) error {
-	return prepare(at, "rabbitmq_management", func(n systems.Node) string {
-		return "listeners.tcp.1 = " + n.TCP + "\n" + s.thresholdConfig() + s.storeConfig()
+	return s.prepare(at, "rabbitmq_management", func(n systems.Node) string {
+		return "listeners.tcp.1 = " + n.TCP + "\n" + s.thresholdConfig() + s.storeConfig() + s.PartitionConfig()
 	})
 }
 
 // prepare writes the nodes' configuration files. plugins lists the plugins to enable, and
 // listeners returns a node's client listener settings.
-func prepare(at systems.Site, plugins string, listeners func(systems.Node) string) error {
+func (s *System) prepare(at systems.Site, plugins string, listeners func(systems.Node) string) error {
 	home := homeOf(at)
+	owners, included := s.OwnersFiles(home)
 	errs := []error{
 		os.MkdirAll(home, 0o755),
+		systems.WriteFiles(included),
 		os.WriteFile(filepath.Join(home, ".erlang.cookie"), []byte(rand.Text()), 0o400),
 		os.WriteFile(filepath.Join(home, "plugins"), fmt.Appendf(nil, "[%s].\n", plugins), 0o644),
 	}
 	for _, n := range at.Nodes {
 		host, port, err := net.SplitHostPort(n.HTTP)
-		text := listeners(n) + fmt.Sprintf("management.tcp.ip = %s\nmanagement.tcp.port = %s\ncollect_statistics_interval = 500\nloopback_users = none\n", host, port)
+		text := owners + listeners(n) + fmt.Sprintf("management.tcp.ip = %s\nmanagement.tcp.port = %s\ncollect_statistics_interval = 500\nloopback_users = none\n", host, port)
 		if peers := peersOf(n, at); len(peers) > 1 {
 			text += "cluster_formation.peer_discovery_backend = classic_config\n"
 			for i, other := range peers {

@@ -64,8 +64,8 @@ func (*Streams) CheckVersion(version string) error {
 }
 
 // Prepare implements systems.System.
-func (*Streams) Prepare(_ context.Context, at systems.Site) error {
-	return prepare(at, "rabbitmq_management,rabbitmq_stream", func(n systems.Node) string {
+func (s *Streams) Prepare(_ context.Context, at systems.Site) error {
+	return s.prepare(at, "rabbitmq_management,rabbitmq_stream", func(n systems.Node) string {
 		host, port, _ := net.SplitHostPort(n.TCP) // cannot fail: the address came from JoinHostPort
 		return fmt.Sprintf("listeners.tcp = none\nstream.listeners.tcp.1 = %s\nstream.advertised_host = %s\nstream.advertised_port = %s\n", n.TCP, host, port)
 	})

@@ -101,11 +101,14 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	if s.Settings["appendfsync"] == waitAOF { // nothing else depends on it
 		release = systems.ProgramVersion(context.Background(), c)
 	}
-	if len(at.Nodes) > 1 {
+	if len(at.Nodes) > 1 || s.Config != nil {
 		c.Args = append(c.Args, configOf(n, at))
 	}
 	host, port := splitAddress(n.TCP)
-	c.Args = append(c.Args, "--bind", host, "--port", port, "--replica-announce-ip", host, "--repl-diskless-sync-delay", "0")
+	c.Args = append(c.Args, "--bind", host, "--port", port, "--replica-announce-ip", host)
+	if s.Config == nil {
+		c.Args = append(c.Args, "--repl-diskless-sync-delay", "0")
+	}
 	c.Args = append(c.Args, s.Arguments(at.Data(n), release)...)
 	return c, nil
 }
@@ -113,7 +116,10 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 // Arguments returns the options that the settings and flags give to a server of a release, which keeps
 // its files in dir.
 func (s System) Arguments(dir, release string) []string {
-	args := []string{"--protected-mode", "no", "--dir", dir, "--appendonly", s.Settings["appendonly"], "--appendfsync", s.syncPolicy(release)}
+	args := []string{"--protected-mode", "no", "--dir", dir}
+	if s.Config == nil {
+		args = append(args, "--appendonly", s.Settings["appendonly"], "--appendfsync", s.syncPolicy(release))
+	}
 	if s.Settings["appendonly"] == "yes" { // without an AOF, keep snapshots: they are the only persistence, even on a graceful stop
 		args = append(args, "--save", "")
 	}

@@ -38,17 +38,21 @@ func (s System) Prepare(ctx context.Context, at systems.Site) error {
 	if err := systems.CheckVersion(s, systems.ProgramVersion(ctx, server)); err != nil {
 		return fmt.Errorf("%s: %w", server.Args[0], err)
 	}
+	owners, included := s.Config.Texts(at.Dir)
+	failed := systems.WriteFiles(included)
+	if len(at.Nodes) > 1 || s.Config != nil {
+		failed = errors.Join(failed, os.WriteFile(configOf(at.Nodes[0], at), []byte(owners), 0o644))
+	}
 	if len(at.Nodes) == 1 {
-		return nil
+		return failed
 	}
 	host, port := splitAddress(at.Nodes[0].TCP)
 	own, ownPort := splitAddress(systems.Beside(at.Nodes[0].TCP, 0))
 	watch := fmt.Sprintf("bind %s\nport %s\nsentinel monitor pestle %s %s 1\n", own, ownPort, host, port)
-	failed := os.WriteFile(configOf(at.Nodes[0], at), nil, 0o644)
 	for _, n := range at.Nodes[1:] {
 		other, otherPort := splitAddress(n.TCP)
 		watch += fmt.Sprintf("sentinel known-replica pestle %s %s\n", other, otherPort)
-		failed = errors.Join(failed, os.WriteFile(configOf(n, at), fmt.Appendf(nil, "replicaof %s %s\n", host, port), 0o644))
+		failed = errors.Join(failed, os.WriteFile(configOf(n, at), fmt.Appendf(nil, "%sreplicaof %s %s\n", owners, host, port), 0o644))
 	}
 	watch += fmt.Sprintf("sentinel down-after-milliseconds pestle %d\nsentinel failover-timeout pestle %d\n", downAfterMS, failoverTimeoutMS)
 	return errors.Join(failed, os.WriteFile(filepath.Join(at.Dir, sentinel), []byte(watch), 0o644))

@@ -22,7 +22,10 @@ func targetOf(t scenarios.Target) (*node, error) {
 		}
 		system = text("file", path).always()
 	}
-	var running, level, knobs *node
+	var running, level, knobs, config *node
+	if t.Config != nil {
+		config = text("config", t.Config.Path)
+	}
 	if t.Image == "" { // otherwise the list follows from that key
 		running = sameKeys("running", t.Running)
 	}
@@ -33,7 +36,7 @@ func targetOf(t scenarios.Target) (*node, error) {
 		knobs = mapping("knobs", size("file_size", k.FileSize), size("cache", k.Cache), size("log", k.Log))
 	}
 	return mapping("target",
-		system, text("version", t.Version), text("image", t.Image), number("nodes", int64(t.Size())),
+		system, text("version", t.Version), text("image", t.Image), config, number("nodes", int64(t.Size())),
 		text("durability", t.Durability), settingsOf(t), words("flags", t.Flags),
 		running, text("existing_topic", t.ExistingTopic), sameKeys("auth", t.Auth),
 		text("program", t.Program), level, on("tls", t.TLS), text("disk", t.Disk), text("plant", t.Plant), knobs,
@@ -115,5 +118,5 @@ func absolutes(dir string, words []string) (paths []string) {
 
 func namesLocalFiles(p scenarios.Plan) bool {
 	isProject := p.Compose != nil && len(p.Compose.Files) > 0
-	return isProject || p.Target.Description != nil || p.Workload.Program != nil
+	return isProject || p.Target.Description != nil || p.Target.Config != nil || p.Workload.Program != nil
 }
