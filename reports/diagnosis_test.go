@@ -18,6 +18,7 @@ import (
 type brokerCase struct {
 	plan   scenarios.Plan
 	events []history.Event
+	setup  *target.Setup
 }
 
 func newBrokerCase(kind string, settings map[string]string) *brokerCase {
@@ -61,7 +62,7 @@ func (c *brokerCase) fails(slug string, violations ...checker.Violation) (Run, c
 			verdict.Hazards = append(verdict.Hazards, checker.Hazard{Name: name, Tested: true, Count: 1})
 		}
 	}
-	run := Run{World: "process"}
+	run := Run{World: "process", Setup: c.setup}
 	run.Explain(c.plan, verdict, c.walk)
 	return run, verdict
 }

@@ -33,8 +33,8 @@ const (
 	// stepWithin bounds a wait for Pestle's own steps, which are slow only on a busy machine.
 	stepWithin = 2 * 60 * second
 
-	// longestIsolation ends a partition before TCP's backoff becomes long. The elections of all
-	// built-in systems are shorter.
+	// longestIsolation ends a partition before TCP's backoff becomes long. The elections of the
+	// built-in systems are shorter, apart from those of target.Target.SlowElection.
 	longestIsolation = 25 * second
 	// longestSession is the time after which a system without leases has noticed a dead consumer.
 	longestSession = 6 * second
@@ -353,6 +353,11 @@ func (w *stepWriter) isolation(victims []string) (f faults.Fault, targets []stri
 	case w.Details.Long:
 		f.For = within
 		return f, []string{faults.Leader}, nil
+	}
+	if earliest, latest := w.space.target.SlowElection(); latest > 0 {
+		// The side that is cut off may notice last, and acknowledges on its own only then.
+		f.For = 2*latest - earliest + 9*second
+		return f, []string{faults.Leader}, []faults.Condition{when(faults.Replaced, 0, latest+5*second), when(faults.Elapsed, 0, latest-earliest)}
 	}
 	return f, []string{faults.Leader}, []faults.Condition{when(faults.Replaced, 0, within)}
 }

@@ -18,3 +18,14 @@ func (t Target) TypicalRecovery() int64 {
 	}
 	return cmp.Or(seconds, usualSeconds) * second
 }
+
+// SlowElection returns the earliest and the latest time, in ns, at which the brokers notice a silent peer, if
+// that can take longer than a usual election, and otherwise zeros. Classic queues wait for Erlang's
+// net_ticktime of a minute, and for the next of its four ticks.
+func (t Target) SlowElection() (earliest, latest int64) {
+	const second = 1_000_000_000
+	if t.Kind == "rabbitmq" && t.ConfiguredByOwner() && t.mayHave("queues", "classic", "mirrored") {
+		return 60 * second, 75 * second
+	}
+	return 0, 0
+}

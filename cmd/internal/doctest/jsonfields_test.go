@@ -83,12 +83,20 @@ func (p *fieldsPage) writeObject(prefix string, typ reflect.Type) {
 		if optional {
 			mark = "?"
 		}
-		fmt.Fprintf(&p.text, "| `%s`%s | %s | %s |\n", key, mark, value, p.source.describeField(typ, field.Name))
+		fmt.Fprintf(&p.text, "| `%s`%s | %s | %s |\n", key, mark, value, p.source.describeField(declaringType(typ, field), field.Name))
 	}
 	for _, object := range nested {
 		fmt.Fprintf(&p.text, "\n### %s\n", p.titles[object])
 		p.writeObject(p.titles[object]+".", object)
 	}
+}
+
+// declaringType returns the struct that has a field of typ: typ itself, or one that it embeds.
+func declaringType(typ reflect.Type, field reflect.StructField) reflect.Type {
+	if len(field.Index) == 1 {
+		return typ
+	}
+	return typ.FieldByIndex(field.Index[:len(field.Index)-1]).Type
 }
 
 // jsonKey returns a field's key, or "" if it has none, and whether an empty value is left out.

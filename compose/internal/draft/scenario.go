@@ -62,7 +62,7 @@ func (d *Draft) scenario() string {
 		b.WriteString("# Warning: " + warning + "\n")
 	}
 	fmt.Fprintf(&b, "name: %s\n\n%s", d.slug("stack"), d.targetKeys())
-	b.WriteString("\n" + d.loadAndFaults() + d.properties() + "\ncompose:\n" + d.composeKeys(d.needed()))
+	b.WriteString("\n" + d.loadAndFaults() + d.properties() + "\ncompose:\n" + d.composeKeys(append(d.needed(), d.topicJobs()...)))
 	return b.String()
 }
 
