@@ -87,6 +87,7 @@ type worldResult struct {
 	skipped     []subject.Gap // the parts of the plan that the run could not carry out
 	notes       []subject.Gap // what the run tested less than it seems to
 	setup       *target.Setup
+	remedies    []string // see driver.Outcome
 	interrupted bool
 	traceHash   string // hash of the trace; simulation only
 	vm          *reports.VM
@@ -171,6 +172,9 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 		err = blameBusyMachine(&run, verdict, measureLoad(o.Dir), err)
 	}
 	addWorldNotes(&run, plan, verdict, how.notes)
+	if verdict.Status == checker.Fail {
+		run.Remedies = how.remedies
+	}
 	return conclude(o, run, plan, withDiskGaps(run, verdict), err)
 }
 
@@ -214,7 +218,9 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 	completeSubject(&run, verdict)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
 	diagnose(dir, &run, plan, verdict)
-	run.Remedies = projectRemedies(dir, plan, verdict)
+	if run.Remedies == nil { // a redeploy has shown no cause
+		run.Remedies = projectRemedies(dir, plan, verdict)
+	}
 	if story, ok := reports.NewStory(run, verdict, extract.Lines); ok {
 		run.Timeline = story.Timeline()
 	}

@@ -46,7 +46,7 @@ func runHosted(ctx context.Context, host driver.Host, unskipped string, plan sce
 }
 
 func resultOf(outcome driver.Outcome) worldResult {
-	how := worldResult{target: outcome.TargetVersion, faults: outcome.Faults, skipped: outcome.Gaps, notes: outcome.Notes, interrupted: outcome.Interrupted, setup: outcome.Setup}
+	how := worldResult{target: outcome.TargetVersion, faults: outcome.Faults, skipped: outcome.Gaps, notes: outcome.Notes, interrupted: outcome.Interrupted, setup: outcome.Setup, remedies: outcome.Remedies}
 	if how.skipped == nil {
 		how.skipped = gap.Skips(outcome.LeftOut)
 	}

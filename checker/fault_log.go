@@ -128,7 +128,7 @@ func causeOfFault(name string) excuseCause {
 	switch kind {
 	case faults.Kill, faults.OutOfMemory, faults.PowerLoss, faults.Wipe, faults.FileDamage, faults.Replace:
 		return killed
-	case faults.Stop:
+	case faults.Stop, faults.Redeploy:
 		return stopped
 	case faults.Reset:
 		return connectionReset

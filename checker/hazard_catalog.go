@@ -25,6 +25,7 @@ const (
 	HazardConnectionLoss   = "connection-loss"
 	HazardLargeBacklog     = "large-backlog"
 	HazardReadError        = "read-error"
+	HazardRedeploy         = "redeploy"
 )
 
 const (
@@ -108,6 +109,9 @@ func Hazards() []HazardEntry {
 	}, {
 		Name: HazardReadError, Means: "reads of a file with messages fail while a broker restarts over a backlog", Finds: "a read error that is taken for the end of the data",
 		Example: "episodes: [{impairment: failing-reads, blow: kill}]",
+	}, {
+		Name: HazardRedeploy, Means: "all brokers of a Compose project get new containers at once over a backlog", Finds: "data that is on no named volume, or that depends on a host name",
+		Example: "episodes: [{blow: redeploy}]",
 	}}
 }
 
@@ -122,12 +126,13 @@ func FindHazard(name string) HazardEntry {
 }
 
 // HazardScope says which hazards concern a run. It never makes a hazard count as tested. With the
-// zero value, every hazard applies that the history has enough brokers for.
+// zero value, every hazard but redeploy applies that the history has enough brokers for.
 type HazardScope struct {
 	None          bool              // The run tests an application, and its result lists no hazards.
 	Nodes         int               // Number of brokers at the start; 0 if only the history shows it.
 	Independent   bool              // The brokers do not replicate, so a crash meets only the messages of that broker.
 	ClientProgram bool              // The producers run the user's program, which is not known to find the leader.
+	Redeployable  bool              // The brokers are those of a Compose project.
 	Inapplicable  []string          // Hazards that the target cannot have, such as lease-expiry without leases.
 	Limits        map[string]string // For Hazard.Limit, by name.
 }

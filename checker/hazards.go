@@ -190,7 +190,8 @@ func (h *hazards) result(couldShowLoss, stranded, unavailable bool) []Hazard {
 	seen := h.evidence(stranded)
 	clustered := max(h.run.nodes(), scope.Nodes) > 1
 	for _, entry := range Hazards() {
-		if entry.cluster && !clustered || slices.Contains(scope.Inapplicable, entry.Name) {
+		lacksProject := entry.Name == HazardRedeploy && !scope.Redeployable
+		if entry.cluster && !clustered || lacksProject || slices.Contains(scope.Inapplicable, entry.Name) {
 			continue
 		}
 		one := Hazard{Name: entry.Name, Limit: scope.Limits[entry.Name]}

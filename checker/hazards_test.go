@@ -105,6 +105,33 @@ func testedHazards(v Verdict) string {
 	return strings.Join(names, " ")
 }
 
+func TestOnlyARedeployOfAllBrokersOverABacklogCounts(t *testing.T) {
+	asRedeploy := func(lines string) string { return strings.ReplaceAll(lines, "kill", "redeploy") }
+	for _, c := range []struct {
+		name  string
+		nodes int
+		lines string
+		want  string
+	}{
+		{"the only broker", 1, asRedeploy(killOne) + backlogDelivered, "graceful-stop redeploy"},
+		{"one that loses the backlog", 1, asRedeploy(killOne), "graceful-stop redeploy"},
+		{"no backlog", 1, asRedeploy(killOne) + deliveredAtOnce, ""},
+		{"all at once", 3, asRedeploy(killOne+killRest) + backlogDelivered, "graceful-stop redeploy"},
+		{"one at a time", 3, asRedeploy(killOne+killLater) + backlogDelivered, "graceful-stop"},
+		{"one, while the others only stop", 3, asRedeploy(killOne) + asStop(killRest) + backlogDelivered, "graceful-stop"},
+	} {
+		cfg := hazardConfig(c.nodes)
+		cfg.Hazards.Redeployable = true
+		if got := testedHazards(hazardVerdict(t, cfg, c.lines)); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+	isRedeploy := func(h Hazard) bool { return h.Name == HazardRedeploy }
+	if v := hazardVerdict(t, hazardConfig(1), killOne+backlogDelivered); slices.ContainsFunc(v.Hazards, isRedeploy) {
+		t.Error("the hazard applies without a project")
+	}
+}
+
 func TestHazardsFollowFromTheHistory(t *testing.T) {
 	for _, c := range []struct {
 		name  string

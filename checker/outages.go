@@ -41,6 +41,7 @@ type outage struct {
 type brokerLife struct {
 	crash             *fault // The fault that has killed it; nil if it runs.
 	undoesDirectories bool   // That fault can undo changes of directories.
+	redeploy          *fault // The redeploy that has stopped it; nil if it runs.
 
 	failedWrite failedCall // The first since it last exited or crashed.
 	failedSync  failedCall // The first since it last lost power.
@@ -109,6 +110,10 @@ func (o *outages) faultBegan(f *fault, variant string) {
 		o.crashed(f, broker)
 	case f.cause == stopped:
 		o.add(o.outageOfOne(HazardGracefulStop, f, broker))
+		if faults.Kind(f.kind) == faults.Redeploy {
+			life.redeploy = f
+			o.addRedeploy()
+		}
 	case variant != history.KeepsData && variant != history.OnOtherFiles:
 		life.recordError(f, f.began)
 		o.followReadError(broker)
@@ -216,6 +221,20 @@ func (o *outages) addClusterOutages() {
 	}
 }
 
+// addRedeploy adds an outage if all brokers are being redeployed now. A broker that keeps running would
+// refill the others, and so hide what they lose.
+func (o *outages) addRedeploy() {
+	all := outage{hazard: HazardRedeploy, began: o.run.now, resumed: never}
+	for _, life := range o.lives {
+		if life.redeploy != nil {
+			all.causes = append(all.causes, life.redeploy)
+		}
+	}
+	if len(all.causes) >= o.run.nodes() {
+		o.add(all)
+	}
+}
+
 // exited handles the end of a broker that had no time to repair its files.
 func (o *outages) exited(broker int) {
 	o.followError(&o.life(broker).failedWrite, HazardWriteError, broker)
@@ -236,7 +255,8 @@ func (o *outages) faultEnded(f *fault) {
 	}
 	if f.cause&gone != 0 {
 		broker := o.run.brokers.of(f.target)
-		o.life(broker).crash = nil
+		life := o.life(broker)
+		life.crash, life.redeploy = nil, nil
 		o.restarted(broker)
 	}
 }

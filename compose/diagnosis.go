@@ -124,7 +124,7 @@ func (h *Host) judgeKind(kind faults.Kind) KindHere {
 	why := "" // other faults without an injector are signals, which always work
 	if kind == faults.Pause {
 		why = h.engine.cannotFreeze()
-	} else if h.injectorOf(kind) != nil {
+	} else if h.injectorOf(kind) != nil && kind != faults.Redeploy {
 		why = h.Can(faults.Fault{Kind: kind})
 	}
 	if why != "" {
@@ -138,6 +138,8 @@ func (h *Host) targetsOf(kind faults.Kind) string {
 	const own = "Pestle's broker"
 	spec, _ := faults.Find(kind)
 	switch {
+	case kind == faults.Redeploy:
+		return "the brokers of a Compose project"
 	case kind == faults.PowerLoss:
 		return own + ", and volumes that can lose power"
 	case spec.Class == faults.OfClock && (clockInjector{group: h.podGroup}).unavailable(faults.Fault{Kind: kind}) == "":

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -117,6 +118,21 @@ func (d *diskSet) apply(ctx context.Context, verb string, p *pod, call func(*hol
 		}
 	}
 	return nil
+}
+
+// applyAt calls the holder for the disk at a path of a pod, and reports whether there is one.
+func (d *diskSet) applyAt(ctx context.Context, p *pod, dir string, call func(*holder.Client, context.Context, int) error) (called bool, err error) {
+	for target, number := range p.disks {
+		if path.Clean(target) != dir {
+			continue
+		}
+		client, err := d.dial(ctx)
+		if err != nil {
+			return true, err
+		}
+		return true, call(client, ctx, number)
+	}
+	return false, nil
 }
 
 // endSetup makes the files on all disks durable.

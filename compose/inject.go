@@ -32,6 +32,8 @@ func (g *podGroup) injectorOf(k faults.Kind) injector {
 		return memoryInjector{group: g}
 	case k == faults.PowerLoss:
 		return g.powerLoss
+	case k == faults.Redeploy:
+		return redeployInjector{g.redeployer}
 	case spec.Class == faults.OfNetwork:
 		return g.network()
 	case spec.Class == faults.OfClock && !scenarios.Own(g.layout.Plan.Target):

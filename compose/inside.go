@@ -38,6 +38,7 @@ const (
 	harnessTask  = "harness"
 	residentTask = "resident"
 	disksTask    = "disks"
+	messagesTask = "messages"
 
 	supervisorTask = "supervisor"
 )
@@ -56,6 +57,8 @@ func Inside(ctx context.Context, task, version string, checked func(scenarios.Pl
 		return serveResident()
 	case supervisorTask:
 		return serveSupervisor()
+	case messagesTask:
+		return printMessageFile()
 	case disksTask:
 		return holder.Serve(duplex{os.Stdin, os.Stdout})
 	}
@@ -145,6 +148,8 @@ func (a assignment) run(ctx context.Context, session *yamux.Session, begun func(
 	o.Host = services
 	out, err = driver.Run(ctx, o)
 	out.AddGaps(services.untested()...)
+	out.Notes = append(out.Notes, g.redeployer.gaps()...)
+	out.Remedies = g.redeployer.remedies()
 	return out, cmp.Or(services.refusal(), services.explainRefusals(err))
 }
 

@@ -53,7 +53,8 @@ type pod struct {
 	supervisor   *yamux.Session    // the session with the first process of that container; nil if that is the agent
 	tenants      int               // the number of clients that share that container, or 0
 	agent        *agent.Client
-	report       agent.Answer // the agent's report of the kernel's features
+	unwatch      context.CancelFunc // lets the agent exit without failing the run
+	report       agent.Answer       // the agent's report of the kernel's features
 	stream       types.HijackedResponse
 	log          *os.File // receives the agent's standard error
 }

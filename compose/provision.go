@@ -57,7 +57,7 @@ func (g *podGroup) prepareWith(ctx context.Context, l driver.Layout, makePods fu
 	}
 	for _, p := range g.pods {
 		if p.agent != nil {
-			g.background.Go(func() { g.watchAgent(p) })
+			g.watchAgent(p)
 		}
 	}
 	g.background.Go(g.disks.watchHolder)
@@ -75,11 +75,21 @@ func (g *podGroup) prepareWith(ctx context.Context, l driver.Layout, makePods fu
 // exits unexpectedly. The network would keep working, so the run would otherwise reach a
 // verdict without those faults.
 func (g *podGroup) watchAgent(p *pod) {
-	select {
-	case <-p.agent.Done():
-	case <-g.ctx.Done():
-		return
-	}
+	ctx, cancel := context.WithCancel(g.ctx)
+	p.unwatch = cancel
+	exited := p.agent.Done()
+	g.background.Go(func() {
+		select {
+		case <-exited:
+		case <-ctx.Done():
+		}
+		if ctx.Err() == nil {
+			g.reportAgentExit(p)
+		}
+	})
+}
+
+func (g *podGroup) reportAgentExit(p *pod) {
 	how := g.objects.howItEnded(g.ctx, p.owner)
 	words, _ := driver.LastWords(p.log.Name())
 	g.report(driver.Exit{Process: p.Name, Err: fmt.Errorf("the network agent of container %s exited unexpectedly (%s); its log ends: %s",

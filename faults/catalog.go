@@ -82,7 +82,7 @@ type Spec struct {
 //
 //det:table never written
 var kinds = []Spec{
-	kill(), stop(), pause(), powerLoss(), outOfMemory(), cpuSlow(), wipe(), replace(),
+	kill(), stop(), pause(), powerLoss(), outOfMemory(), cpuSlow(), wipe(), replace(), redeploy(),
 	diskFull(), diskSlow(), diskStuck(), diskReadError(), diskWriteShort(), fsyncError(), fileError(),
 	bitRot(), misdirectedWrite(), lostWrite(), fileDamage(),
 	partition(), cut(), clog(), jam(), latency(), loss(), reorder(), duplicate(), corrupt(),

@@ -10,6 +10,8 @@ const (
 	Stop  Kind = "stop"  // SIGTERM, followed by a restart once the process has exited
 	Pause Kind = "pause" // SIGSTOP, followed by SIGCONT
 
+	Redeploy Kind = "redeploy" // like Stop, but the broker starts in a new container
+
 	PowerLoss Kind = "power-loss" // the machine loses power, and the process is restarted later
 
 	OutOfMemory Kind = "out-of-memory" // the kernel's OOM killer kills the process, which is restarted later

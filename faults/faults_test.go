@@ -22,7 +22,7 @@ func TestStaticEveryKindHasItsFile(t *testing.T) {
 			t.Errorf("%s is not found", s.Kind)
 		}
 		if s.Class == "" || s.Does == "" || s.Imitates == "" || s.Survives == "" || s.ForIs == "" ||
-			s.MinFor > s.MaxFor || !s.In("sim") && !slices.Contains([]Kind{Upgrade, Command, FileDamage, FileError, CutConnection}, s.Kind) && !IsAdmin(s.Kind) || len(s.Roles) == 0 {
+			s.MinFor > s.MaxFor || !s.In("sim") && !slices.Contains([]Kind{Upgrade, Command, FileDamage, FileError, CutConnection, Redeploy}, s.Kind) && !IsAdmin(s.Kind) || len(s.Roles) == 0 {
 			t.Errorf("%s is incomplete: %+v", s.Kind, s)
 		}
 		for _, p := range s.Params {

@@ -170,9 +170,10 @@ func (r Run) blamesOwner() bool {
 func (r Run) isNarrowed() bool { return strings.Contains(r.Command, " --only ") }
 
 // splitRemedies returns the project's remedies, which are all about outages, as those for the main
-// violation or those for a further finding. It returns none if the diagnosis already names the setting.
+// violation or those for a further finding. It returns none if the diagnosis already names the setting,
+// unless a redeploy is suspected: no setting of a broker says what its container keeps.
 func (r Run) splitRemedies(verdict checker.Verdict) (main, further []string) {
-	if r.hasLossySetting() {
+	if r.hasLossySetting() && r.hazardResults(verdict).Failures.word(checker.HazardRedeploy) == "" {
 		return nil, nil
 	}
 	if r.service(verdict).Remarks().MayFollowOutage {

@@ -152,6 +152,8 @@ func (f *brokerFailure) hazardsOfFault(x *effectiveFault) (names []string) {
 		names = append(names, ofNodeOrCluster(checker.HazardPowerLoss, checker.HazardClusterPowerLoss))
 	case faults.Stop:
 		names = append(names, checker.HazardGracefulStop)
+	case faults.Redeploy:
+		names = append(names, checker.HazardRedeploy)
 	case faults.DiskFull, faults.DiskWriteShort:
 		return []string{checker.HazardWriteError}
 	case faults.FsyncError:

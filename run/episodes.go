@@ -180,7 +180,7 @@ func (m *Machine) areInForce(list []*action) bool {
 	return !slices.ContainsFunc(list, func(a *action) bool {
 		inForce := a.began != never
 		if a.spec.Ends {
-			inForce = a.exitedAt != never && !a.cameTooLate() || a.cuts > 0
+			inForce = a.exitedAt != never && !a.cameTooLate() && !a.lacksContainer() || a.cuts > 0
 		}
 		return !inForce && slices.Contains(m.actions, a)
 	})

@@ -56,6 +56,7 @@ func (m *Machine) PlanTime() int64 { return m.latest }
 // advanceFaults advances every active fault and injects the faults that are due.
 func (m *Machine) advanceFaults() {
 	m.actions = slices.DeleteFunc(m.actions, m.advanceFault)
+	m.replaceContainers()
 	if m.forbidsFaults() {
 		return
 	}
@@ -103,7 +104,7 @@ func (m *Machine) NextBrokerChange() (at int64, expected bool) {
 
 // forbidsFaults reports whether no fault of the plan may start now.
 func (m *Machine) forbidsFaults() bool {
-	return m.scheduler == nil || m.phase != history.PhaseChaos || m.quiet.open || m.quiet.wants(m.now) || m.operator.asked != nil || m.service.State().Busy || m.outage.overdue
+	return m.scheduler == nil || m.phase != history.PhaseChaos || m.quiet.open || m.quiet.wants(m.now) || m.operator.asked != nil || m.service.State().Busy || m.outage.overdue || m.replacesContainer()
 }
 
 // reportAvailability tells the scheduler which brokers the cluster cannot count on.
@@ -158,7 +159,7 @@ func (m *Machine) inject(f faults.Fault) {
 	p.hindered = p.hindered || f.FailsCall()
 	m.actions = append(m.actions, a)
 	m.episodes.injected(a)
-	a.withheld = f.Kind == faults.Stop && m.mayMissStop(p)
+	a.withheld = faults.IsStop(f.Kind) && m.mayMissStop(p)
 	if !a.withheld {
 		m.impose(a)
 	}
@@ -168,7 +169,7 @@ func (m *Machine) inject(f faults.Fault) {
 func (m *Machine) impose(a *action) {
 	if a.spec.Ends {
 		by := Killed
-		if a.fault.Kind == faults.Stop {
+		if faults.IsStop(a.fault.Kind) {
 			by = InOrder
 			a.on.stopMayBeLost = m.waits.slowStarts && a.on.Role == faults.Broker && !a.on.ready
 		}
@@ -192,6 +193,8 @@ func (m *Machine) advanceFault(a *action) (over bool) {
 		return false
 	case a.cameTooLate():
 		m.repeatBlow(a)
+		return false
+	case a.lacksContainer():
 		return false
 	case a.spec.Ends:
 		if a.exitedAt == never || !m.restartDue(a) {

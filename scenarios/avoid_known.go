@@ -105,8 +105,7 @@ func (e Episode) hasAnyOf(parts []string) bool {
 	if e.FreezesConsumer() && slices.Contains(parts, target.PausedConsumer) {
 		return true
 	}
-	own := e.parts()
-	return slices.ContainsFunc(append(own[:], e.Details.Model, e.Details.Again), func(part string) bool { return slices.Contains(parts, part) })
+	return e.hasPart(parts) || slices.Contains(parts, e.Details.Model) || slices.Contains(parts, e.Details.Again)
 }
 
 // hasNeededFaults reports whether the scenario has the further faults without which a trigger is harmless.
@@ -128,7 +127,8 @@ func (s Scenario) isLineAmong(f faultLine, kinds string) bool {
 		action = cmp.Or(action, faults.ActionRecreate)
 	}
 	words := strings.Fields(kinds)
-	return s.isForBrokers(f) && (slices.Contains(words, f.kind) || slices.Contains(words, f.kind+"/"+action))
+	isListedStop := faults.IsStop(faults.Kind(f.kind)) && slices.Contains(words, string(faults.Stop))
+	return s.isForBrokers(f) && (isListedStop || slices.Contains(words, f.kind) || slices.Contains(words, f.kind+"/"+action))
 }
 
 func (s Scenario) isForBrokers(f faultLine) bool {

@@ -17,9 +17,9 @@ import (
 type Episode struct {
 	Queue      faults.Evidence `json:"queue"`                // The state of the messages: empty, publishing, waiting, held, delayed or large.
 	Impairment string          `json:"impairment,omitempty"` // failing-writes, failing-syncs, failing-reads, slow-disk, partition, lagging-replica, reset-connections, half-open-connections, stalled-connections or cut-frames; omitted for none.
-	Blow       faults.Kind     `json:"blow"`                 // kill, stop, power-loss, pause or none.
+	Blow       faults.Kind     `json:"blow"`                 // kill, stop, power-loss, pause, redeploy or none.
 	Moment     string          `json:"moment,omitempty"`     // during, restart-inside, after or in-recovery; omitted for one blow without an impairment, and without a blow.
-	Victim     string          `json:"victim,omitempty"`     // leader, follower, one, majority, all or consumer; omitted for a single broker.
+	Victim     string          `json:"victim,omitempty"`     // leader, follower, one, majority, all, each or consumer; omitted for a single broker.
 	Channel    string          `json:"channel,omitempty"`    // The channel whose messages wait or are held.
 
 	Details EpisodeDetails `json:"details,omitzero"` // How the parts are carried out.
@@ -105,6 +105,7 @@ const (
 	victimOne      = "one" // any broker, if none is seen to lead
 	victimMajority = "majority"
 	victimAll      = "all"
+	victimEach     = "each" // all brokers, one at a time
 
 	// VictimConsumer is the Episode.Victim of an episode that strikes no broker.
 	VictimConsumer = "consumer"
@@ -123,18 +124,25 @@ func connectionBreaks() []string {
 }
 
 func blows() []faults.Kind {
-	return []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss, faults.Pause, NoBlow}
+	return []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss, faults.Pause, faults.Redeploy, NoBlow}
 }
 
 func moments() []string { return []string{"", during, restartInside, justAfter, inRecovery} }
 
 func victims() []string {
-	return []string{"", victimLeader, victimFollower, victimOne, victimMajority, victimAll, VictimConsumer}
+	return []string{"", victimLeader, victimFollower, victimOne, victimMajority, victimAll, victimEach, VictimConsumer}
 }
 
 // parts returns the queue, the impairment, the blow, the moment and the victim.
 func (e Episode) parts() [5]string {
 	return [5]string{string(e.Queue), e.Impairment, string(e.Blow), e.Moment, e.Victim}
+}
+
+// hasPart reports whether one of the episode's parts is in a list. A redeploy includes a stop.
+func (e Episode) hasPart(list []string) bool {
+	own := e.parts()
+	isListed := func(part string) bool { return slices.Contains(list, part) }
+	return slices.ContainsFunc(own[:], isListed) || faults.IsStop(e.Blow) && isListed(string(faults.Stop))
 }
 
 // partNames lists every value that a part of an episode can have, except "".
@@ -150,10 +158,12 @@ func partNames() (names []string) {
 
 // Describe returns a phrase such as "a kill of the leader during a partition, with waiting messages".
 func (e Episode) Describe() string {
-	blow := map[faults.Kind]string{faults.Kill: "a kill", faults.Stop: "a graceful stop", faults.PowerLoss: "a power loss", faults.Pause: "a pause"}[e.Blow]
+	blow := map[faults.Kind]string{
+		faults.Kill: "a kill", faults.Stop: "a graceful stop", faults.PowerLoss: "a power loss", faults.Pause: "a pause", faults.Redeploy: "a redeploy",
+	}[e.Blow]
 	victim := map[string]string{
 		victimLeader: " of the leader", victimFollower: " of a follower", victimOne: " of one broker",
-		victimMajority: " of a majority", victimAll: " of all brokers", VictimConsumer: " of a consumer",
+		victimMajority: " of a majority", victimAll: " of all brokers", victimEach: " of each broker in turn", VictimConsumer: " of a consumer",
 	}[e.Victim]
 	impairment := map[string]string{
 		failingWrites: "failing writes", failingSyncs: "failing syncs", slowDisk: "slow disk operations",

@@ -88,6 +88,9 @@ func (x episodeSpace) needs() []need {
 		// While no sync succeeds, whatever is acknowledged before its sync is certain to be lost.
 		need{queues: backlog, impairment: failingSyncs, blows: powerLoss, moment: during, victims: all, recipe: recipe{model: faults.ModelTotal}},
 	)
+	if x.allowsBlow(faults.Redeploy) {
+		list = append(list, need{blows: []faults.Kind{faults.Redeploy}, victims: all})
+	}
 	if !x.thorough {
 		return list
 	}
@@ -120,11 +123,14 @@ func (x episodeSpace) needs() []need {
 	return list
 }
 
-// alternatingNeeds lists the episodes that only the odd seeds have. They take time, as does the frozen
-// consumer of the even seeds. An idle broker may put off a write until its next request.
+// alternatingNeeds lists the episodes that only every second seed has, because they take time. The even seeds
+// redeploy one broker at a time. The odd ones let the brokers idle, which may put off a write until the next request.
 func (x episodeSpace) alternatingNeeds(turn uint64) []need {
-	if !x.thorough || turn%2 == 1 {
+	if !x.thorough {
 		return nil
+	}
+	if turn%2 == 1 {
+		return []need{{victims: []string{victimEach}, recipe: recipe{needed: true}}}
 	}
 	waiting, crash := []faults.Evidence{faults.Waiting}, []faults.Kind{x.restart()}
 	return []need{{queues: waiting, blows: crash, victims: []string{victimAll, ""}, recipe: recipe{needed: true, idles: true}}}
@@ -191,24 +197,26 @@ func (x episodeSpace) draw(seed uint64, further int) (drawn []drawnEpisode) {
 }
 
 // stage gives the order of a seed's episodes. The run ends at the first loss, so the episodes with one
-// cause come first, and get the blame for a defect that needs no more. The kept channel keeps its
-// backlog in the fourth stage. A large backlog would slow every later restart down, so only one follows it,
+// cause come first, and get the blame for a defect that needs no more. A redeploy is more than a stop. The
+// kept channel keeps its backlog in the fifth stage. A large backlog would slow every later restart down, so only one follows it,
 // which meets the files that are left.
 func (e drawnEpisode) stage() int {
 	isPlain := e.Impairment == "" && e.Moment == "" && (e.Queue == faults.Waiting || e.Queue == faults.Held)
 	switch {
 	case e.Blow == NoBlow:
 		return 1
+	case e.Blow == faults.Redeploy:
+		return 3
 	case e.needed && isPlain && !e.outlasts:
 		return 2
 	case e.Queue == faults.Empty:
-		return 3
+		return 4
 	case e.Queue == faults.Large:
-		return 5
-	case e.atWriting:
 		return 6
+	case e.atWriting:
+		return 7
 	}
-	return 4
+	return 5
 }
 
 // dealer hands out episodes, so that each has the combinations of parts that have not occurred for the
@@ -282,7 +290,9 @@ func (d *dealer) deal(needs []need, further int) (drawn []drawnEpisode) {
 		mayRepeatUpTo = 0
 	}
 	for range further {
-		if e, found := d.best(func(c *candidate) bool { return c.Queue != faults.Large && d.lastDealt[c.whole()] <= mayRepeatUpTo }); found {
+		if e, found := d.best(func(c *candidate) bool {
+			return c.Queue != faults.Large && c.Blow != faults.Redeploy && d.lastDealt[c.whole()] <= mayRepeatUpTo
+		}); found {
 			drawn = append(drawn, drawnEpisode{Episode: e})
 		}
 	}

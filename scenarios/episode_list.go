@@ -32,7 +32,7 @@ func listedEpisodeKeys() []form.Key {
 		choice("impairment", impairments(), "What hinders the brokers or breaks their clients' connections before the blow. The default is nothing."),
 		blow,
 		choice("moment", moments(), "When the blow comes. With an impairment, the default is during, or restart-inside for failing-reads. Without one, only in-recovery is allowed, which adds a second blow."),
-		choice("victim", victims(), "Who gets the blow. In a cluster, the default is all. With consumer, one that holds messages is paused, or in the last episode killed, and the others must take over."),
+		choice("victim", victims(), "Who gets the blow. In a cluster, the default is all. With each, the brokers are redeployed one at a time. With consumer, one that holds messages is paused, or in the last episode killed, and the others must take over."),
 		{Path: episodesKey + "[].channel", Shape: form.Name, About: "The channel whose messages wait or are held. The default is the channel with the fewest consumers, or with the most if the victim is consumer."},
 		{Path: episodesKey + "[].broker", Shape: form.Number, Lo: 1, Hi: maxListedBroker, About: "The number of the victim one. By default the seed draws it."},
 		choice("long", onOrOff, "Whether the partition, or else the outage, lasts beyond phases.recovery. A stall of the connections, or the outage of a single broker, lasts beyond the lease."),
@@ -153,7 +153,7 @@ func (s Scenario) whyNotListed(e Episode, isLast bool) (key, why string) {
 	x := s.episodeSpace(s.most, nil)
 	allowed := append(x.victims(), VictimConsumer)
 	if clustered(s.Target) {
-		allowed = append(allowed, victimOne, victimMajority)
+		allowed = append(allowed, victimOne, victimMajority, victimEach)
 	}
 	if e.onlyBreaksConnections() {
 		allowed = []string{""}
@@ -163,6 +163,12 @@ func (s Scenario) whyNotListed(e Episode, isLast bool) (key, why string) {
 	switch {
 	case e.onlyBreaksConnections() && e.Victim != "":
 		return "victim", "is " + e.Victim + ", but the episode has no blow; remove it"
+	case e.Blow == faults.Redeploy && !canRedeploy(s.Target, s.most):
+		return "blow", "is redeploy, which " + needsProject
+	case e.Blow == faults.Redeploy && !e.makesSense():
+		return "blow", "is redeploy, which takes no impairment and no moment"
+	case e.Victim == victimEach && e.Blow != faults.Redeploy:
+		return "victim", "is each, which needs the blow redeploy"
 	case e.Blow == NoBlow && !e.makesSense():
 		return "blow", "is none, which needs the queue publishing or held, no moment, and failing writes, failing syncs or an impairment of the connections"
 	case e.breaksConnections() && !e.makesSense():

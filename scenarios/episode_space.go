@@ -98,11 +98,15 @@ func (x episodeSpace) list() (all []Episode) {
 			}
 		}
 	}
+	if clustered(x.target) && x.allowsBlow(faults.Redeploy) {
+		all = append(all, Episode{Queue: faults.Waiting, Blow: faults.Redeploy, Victim: victimEach})
+	}
 	return slices.DeleteFunc(all, func(e Episode) bool {
+		addsNothing := e.Blow == faults.Redeploy && (e.Queue != faults.Waiting || e.hitsOneOfSeveral() || e.Victim == victimMajority)
 		overtaxesReplicas := reliesOnReplicas && e.Blow == faults.PowerLoss && !e.sparesOtherReplicas()
 		lacksDelays := e.Queue == faults.Delayed && !x.delays
 		isCostly := e.Queue == faults.Large && (e.Impairment != "" || e.Moment != "" || x.target.Existing())
-		return !e.makesSense() || overtaxesReplicas || lacksDelays || isCostly || !x.selects(e)
+		return !e.makesSense() || overtaxesReplicas || lacksDelays || isCostly || addsNothing || !x.selects(e)
 	})
 }
 
@@ -125,7 +129,7 @@ func (x episodeSpace) allowsBlow(blow faults.Kind) bool {
 	switch {
 	case blow == faults.Kill && losesInKill, blow == faults.PowerLoss && losesInPowerLoss:
 		return false
-	case blow == faults.Stop && x.isFragile(target.FragileStop):
+	case faults.IsStop(blow) && x.isFragile(target.FragileStop):
 		return false
 	}
 	return blow == NoBlow || slices.Contains(x.injects, blow)
@@ -180,9 +184,7 @@ func (x episodeSpace) needsRoot() bool {
 
 // selects reports whether the scenario's keys leave an episode in.
 func (x episodeSpace) selects(e Episode) bool {
-	parts := e.parts()
-	isLeftOut := slices.ContainsFunc(parts[:], func(part string) bool { return slices.Contains(x.leftOut, part) })
-	return !isLeftOut && slices.Contains(x.groups, e.group())
+	return !e.hasPart(x.leftOut) && slices.Contains(x.groups, e.group())
 }
 
 // makesSense reports whether the parts of an episode fit together.
@@ -191,6 +193,8 @@ func (e Episode) makesSense() bool {
 	needsRestart := e.Moment == restartInside || e.Moment == inRecovery || e.hasDiskErrors()
 	isUnderWay := e.Queue == faults.Publishing || e.Queue == faults.Held
 	switch {
+	case e.Blow == faults.Redeploy || e.Victim == victimEach:
+		return e.Blow == faults.Redeploy && e.Impairment == "" && e.Moment == ""
 	case e.Blow == NoBlow && e.breaksConnections():
 		return isUnderWay && e.Moment == "" && e.Victim == ""
 	case e.Blow == NoBlow:

@@ -399,7 +399,16 @@ func (w *stepWriter) strike(victims []string) {
 	case w.Blow == faults.Pause: // a send times out, and is tried again
 		f.For = min(w.plan.Workload.Timeout, 5*second) + w.random.Between(200, 500)*millisecond
 	}
-	w.add(f, victims...)
+	if w.Victim != victimEach {
+		w.add(f, victims...)
+		return
+	}
+	for i, victim := range victims {
+		if i > 0 {
+			w.await(when(faults.Started, 0, stepWithin), when(faults.Acks, enoughMessages, w.stateWithin()))
+		}
+		w.add(f, victim)
+	}
 }
 
 // strikeInRecovery strikes the victims again: at a file operation on their messages, as soon as

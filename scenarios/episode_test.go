@@ -79,7 +79,7 @@ func requiredHazards(p Plan, world string) (names []string) {
 	}
 	for _, h := range checker.Hazards() {
 		applies := !slices.Contains(scope.Inapplicable, h.Name) && (clustered(p.Target) || !slices.Contains(ofClusters, h.Name))
-		if applies && scope.Limits[h.Name] == "" {
+		if applies && (h.Name != checker.HazardRedeploy || scope.Redeployable) && scope.Limits[h.Name] == "" {
 			names = append(names, h.Name)
 		}
 	}
@@ -287,7 +287,7 @@ func TestEachKindOfFaultIsDrawnOrNamed(t *testing.T) {
 			isNamed := slices.ContainsFunc(familiesOutside(plans[0].Target), func(f family) bool {
 				return slices.Contains(f.kinds, spec.Kind) && strings.Contains(plans[0].Omissions[at].Reason, f.name)
 			})
-			if spec.In(c.world) && !isDrawn && !isNamed {
+			if faultRunsIn(c.world, plans[0].Target, spec.Kind) == nil && !isDrawn && !isNamed {
 				t.Errorf("%s %s: %s is neither drawn nor named", c.world, c.settings, spec.Kind)
 			}
 		}

@@ -21,7 +21,7 @@ func (p Plan) HazardScope(world string) checker.HazardScope {
 	if !testsBroker(t, p.Workload) {
 		return checker.HazardScope{None: true}
 	}
-	scope := checker.HazardScope{Nodes: t.Size(), ClientProgram: p.HasClientProgram(), Limits: map[string]string{}}
+	scope := checker.HazardScope{Nodes: t.Size(), ClientProgram: p.HasClientProgram(), Redeployable: canRedeploy(t, p.Workload), Limits: map[string]string{}}
 	limit := func(why string, hazards ...string) {
 		for _, name := range hazards {
 			if why != "" && scope.Limits[name] == "" && !slices.Contains(scope.Inapplicable, name) {
@@ -108,7 +108,7 @@ func (p Plan) limitByDocumentation(limit limiter) {
 	limit(t.WhyFragile(target.FragileDirectory), checker.HazardDirectoryLoss)
 	limit(t.WhyFragile(target.FragileWrite), checker.HazardWriteError)
 	limit(t.WhyFragile(target.FragileSync), checker.HazardSyncError)
-	limit(t.WhyFragile(target.FragileStop), checker.HazardGracefulStop)
+	limit(t.WhyFragile(target.FragileStop), checker.HazardGracefulStop, checker.HazardRedeploy)
 	limit(t.WhyFragile(target.FragileDelay), checker.HazardDelayedMessages)
 	limit(t.WhyFragile(target.FragileHandover), checker.HazardRedelivery)
 	if r, unsynced := t.CannotSync(); unsynced {

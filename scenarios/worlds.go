@@ -4,6 +4,7 @@ package scenarios
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -213,6 +214,8 @@ func neighboursRunIn(world string, t Target) error {
 func faultRunsIn(world string, t Target, kind faults.Kind) error {
 	spec, _ := faults.Find(kind) // the kind was validated earlier
 	switch {
+	case kind == faults.Redeploy && !hasOwnersContainers(t):
+		return errors.New("a redeploy fault " + needsProject)
 	case t.InProject():
 		return projectFaultRunsIn(spec)
 	case !spec.In(world):
@@ -243,9 +246,10 @@ func (s Scenario) storageFailsIn(world string, kind faults.Kind) error {
 	return cmp.Or(serviceKeepsDisks(world, s.Target, s.most, kind), storageFailsIn(world, s.Target, s.permitsHolder(), kind))
 }
 
-// serviceKeepsDisks returns an error for a disk fault in containers that test a service.
+// serviceKeepsDisks returns an error for a disk fault or a redeploy in containers that test a service.
 func serviceKeepsDisks(world string, t Target, w Workload, kind faults.Kind) error {
-	if spec, _ := faults.Find(kind); failsDisk(spec) && hasHeldDisks(world, t) && !testsBroker(t, w) {
+	spec, _ := faults.Find(kind)
+	if (failsDisk(spec) || kind == faults.Redeploy) && hasHeldDisks(world, t) && !testsBroker(t, w) {
 		return fmt.Errorf("--world %s injects a %s fault only in the test of a broker; remove the fault or the key application", world, kind)
 	}
 	return nil

@@ -352,7 +352,25 @@ step_images() {
 	done
 	expect 1 "$pestle" run targets/nats --set "target.image=$prefix/nats" --set avoid=all --set target.settings.storage=memory --shrink 0 --out "$tmp/image-memory"
 	check_disk_faults image --set "target.image=$prefix/redis"
+	check_redeploy 1 'no hostname for rabbit' "image: $prefix/rabbitmq"
+	check_redeploy 0 'tested .*redeploy' "image: $prefix/rabbitmq, hostname: rabbit"
 	for system in "${releases[@]%@*}"; do docker rmi "$prefix/$system"; done
+}
+
+# check_redeploy CODE PATTERN KEYS redeploys a RabbitMQ that has a named volume and further keys.
+check_redeploy() {
+	local dir=$tmp/redeploy-$1
+	mkdir "$dir"
+	echo "{services: {rabbit: {$3, volumes: ['data:/var/lib/rabbitmq']}}, volumes: {data: {}}}" >"$dir/compose.yaml"
+	cat >"$dir/stack.yaml" <<-'END'
+		name: redeploy
+		target: {kind: rabbitmq, running: [{service: rabbit, address: "rabbit:5672"}]}
+		phases: {recovery: 40s}
+		episodes: [{blow: redeploy}]
+		compose: {files: [compose.yaml]}
+	END
+	expect "$1" "$pestle" run "$dir/stack.yaml" --seed 1 --shrink 0 --out "$dir/run" | tee "$dir/said"
+	grep -q "$2" "$dir/said"
 }
 
 step compose 'the commands in the header of docker-compose.yml, in a fresh copy of the checkout'

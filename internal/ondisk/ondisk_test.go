@@ -56,6 +56,26 @@ func TestOnlyMessagesCountAsMessages(t *testing.T) {
 	}
 }
 
+func TestTheLatestMessagesAreFoundOutsideTheSkippedDirectories(t *testing.T) {
+	root, began := t.TempDir(), time.Unix(1000, 0)
+	for age, name := range []string{"log", "skipped/queue", "store/queue", "store/older", "image"} {
+		content, path := "PSTL\x01\x0cproducer-1-7", filepath.Join(root, name)
+		if name == "log" {
+			content = "started"
+		}
+		written := began.Add(time.Duration(4-age) * time.Second)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(content), 0o600), os.Chtimes(path, written, written)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := LatestMessages(root, began, root+"/skipped"); got != root+"/store/queue" {
+		t.Errorf("got %q", got)
+	}
+	if got := LatestMessages(root, began, root+"/skipped", root+"/store"); got != "" {
+		t.Errorf("got %q, which is too old", got)
+	}
+}
+
 func TestGapsNameTheBrokersWithoutMessages(t *testing.T) {
 	var losses Losses
 	check := func(want string) {

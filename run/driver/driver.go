@@ -142,6 +142,10 @@ type Outcome struct {
 	// Setup holds the settings that were in force, or is nil if none were read.
 	Setup *target.Setup
 
+	// Remedies holds what a redeploy has shown of the user's project: each setting that puts its
+	// messages at risk, as sentences with a remedy.
+	Remedies []string
+
 	// Privileged names a program that could not gain its privileges because time is skipped, or is "".
 	Privileged string
 }

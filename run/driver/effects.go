@@ -101,6 +101,9 @@ func (l *runner) execute(e *run.Effect) {
 			l.signalFault(e.Fault, syscall.SIGCONT, Lifted)
 		case e.Fault.Kind == faults.Command:
 			l.healCommand(e.Fault)
+		case e.Fault.Kind == faults.Redeploy: // its target's exit has released it
+			l.activeFaults[e.Fault.Ref] = e.Fault
+			l.Host.Lift(e.Fault)
 		default:
 			l.Host.Lift(e.Fault)
 		}
@@ -266,6 +269,9 @@ func (l *runner) inject(f faults.Fault) {
 	if f.AtFilePoint() {
 		l.files.holdFor(f.Ref)
 	}
+	if f.Kind == faults.Redeploy {
+		l.noteSignal(f.Target, syscall.SIGTERM)
+	}
 	if s, own := signalOf(f.Kind); own {
 		l.signalFault(f, s, Imposed)
 	} else if f.Kind == faults.Command {
@@ -361,7 +367,7 @@ func (l *runner) exited(e Exit) {
 			continue
 		}
 		// A stop has had its effect even if the process crashed or hung in its shutdown.
-		if end == run.Killed || f.Kind == faults.Stop {
+		if end == run.Killed || faults.IsStop(f.Kind) {
 			l.enqueue(run.Event{Kind: run.Touched, Ref: ref, Process: e.Process, At: l.history.open[ref]})
 		}
 		if f.Kind == faults.Wipe {

@@ -159,6 +159,7 @@ var faultProbes = map[faults.Kind]struct {
 	faults.Reassign:    {"topic: workload", declares[systems.Administrator](target.Reassign)},
 	faults.SetReplicas: {"count: 1", declares[systems.Administrator](target.SetReplicas)},
 	faults.Admin:       {"action: no-such-action", only()},
+	faults.Redeploy:    {"for: 1s", only()}, // it needs a Compose project
 
 	faults.RollingRestart: {"for: 1s", always}, faults.Upgrade: {"for: 1s", declares[systems.System](target.Upgrade)},
 	faults.Add: {"count: 1", declares[systems.Reconfigurable](target.Resize)}, faults.Remove: {"count: 1", declares[systems.Reconfigurable](target.Resize)},

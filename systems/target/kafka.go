@@ -14,7 +14,7 @@ const kafkaModel = "Apache Kafka 3.3 or later in KRaft mode. A channel is a cons
 
 func kafka() Kind {
 	return Kind{
-		Name: "kafka", port: 9092, About: "Apache Kafka", SharesTopics: true, TakesConfig: true, SessionOutlivesKill: true,
+		Name: "kafka", port: 9092, About: "Apache Kafka", SharesTopics: true, TakesConfig: true, SessionOutlivesKill: true, AdvertisesCanonicalName: true,
 		product: "Kafka", flagExample: "--override=min.insync.replicas=2",
 		topics:  kafkaTopics(),
 		dangers: kafkaDangers, replicas: "replication.factor",

@@ -194,6 +194,10 @@ type Kind struct {
 	// session of its earlier life has expired at a coordinator.
 	SessionOutlivesKill bool
 
+	// AdvertisesCanonicalName reports whether a broker may give its clients the name to which its own address
+	// resolves. The adapter knows a broker by that name, so it must outlast a redeploy.
+	AdvertisesCanonicalName bool
+
 	// Logins lists the credentials that target.auth can give.
 	Logins Logins
 

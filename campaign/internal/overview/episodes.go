@@ -73,7 +73,7 @@ func newEpisodeTable(scenario string, counts []result.EpisodeCount) episodeTable
 
 // addColumns gives the table the columns that have an episode, and returns them in order. All would not fit on a page.
 func (t *episodeTable) addColumns(counts []result.EpisodeCount) (columns []episodeColumn) {
-	for _, blow := range []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss, faults.Pause, scenarios.NoBlow} {
+	for _, blow := range []faults.Kind{faults.Kill, faults.Stop, faults.Redeploy, faults.PowerLoss, faults.Pause, scenarios.NoBlow} {
 		var met []faults.Evidence
 		for _, queue := range []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed, faults.Large} {
 			if slices.ContainsFunc(counts, func(e result.EpisodeCount) bool { return e.Blow == blow && e.Queue == queue }) {

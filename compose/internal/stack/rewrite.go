@@ -62,6 +62,7 @@ type Unit struct {
 	Ports     []string
 	Serves    string         // the port for its clients if it is a broker, or ""
 	Disks     map[string]int // the number of the disk at each path that can lose power
+	Storage   Storage        // what a new container would keep; zero unless it is a broker
 }
 
 // Model is a copy as Compose is to create it.
@@ -148,6 +149,9 @@ func (m *Model) addUnit(s *Service, p scenarios.Process) {
 		Process: p.Name, Service: s.Name, Pod: m.connect(service, s, p), Needs: map[string]string{},
 		Late: slices.ContainsFunc(m.WithDependencies(s.Name), m.handlesInputs), Job: m.IsJob(s), Restart: s.restartPolicy(),
 		Health: s.healthCheck(image.HealthCheck), PostStart: s.PostStart, Disks: m.disksOf(s, p),
+	}
+	if p.Role == faults.Broker {
+		u.Storage = m.storageOf(s, p.Name)
 	}
 	u.Awaits = m.awaitedBy(s)
 	u.Serves = m.site.ClientPorts[s.Name]

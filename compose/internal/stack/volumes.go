@@ -22,6 +22,9 @@ type privateMount struct {
 	volume string // its volume in the model, or ""
 	keys   any    // its definition, if it stays as it is
 	holder string // the volume of which it is a part, or ""
+
+	anonymous bool // the original's volume goes with its container
+	standsIn  bool // only compose.data asks for it
 }
 
 func volumeKey(kind string, identity ...string) string {
@@ -51,7 +54,7 @@ func (m *Model) privateMounts(s *Service, process string) (list []privateMount) 
 				}
 			}
 		case each.Type == volumeMount:
-			p.volume = volumeKey("data", process, each.Target)
+			p.volume, p.anonymous = volumeKey("data", process, each.Target), true
 		case each.Type == bindMount && isSpecial(each.Source):
 			p.keys = object{"type": bindMount, "source": each.Source, "target": each.Target, "read_only": each.ReadOnly}
 		case each.Type == bindMount && holdsFile(each.Target, mounts): // that file is copied into it
@@ -70,17 +73,37 @@ func (m *Model) privateMounts(s *Service, process string) (list []privateMount) 
 	for _, from := range s.VolumesFrom {
 		other, mode, _ := strings.Cut(from, ":")
 		for _, p := range m.privateMounts(m.Services[other], m.first(other).Name) {
+			p.anonymous = p.anonymous && !m.IsJob(m.Services[other]) // the job would fill the next one again
 			if p.ReadOnly = p.ReadOnly || mode == "ro"; free(p.Target) {
 				list = append(list, p)
 			}
 		}
 	}
-	for _, target := range sortedSet(append([]string{m.Source.Data[s.Name]}, m.site.Images[s.Name].Volumes...)) {
-		if free(target) {
-			list = append(list, privateMount{Mount: Mount{Type: volumeMount, Target: target}, volume: volumeKey("data", process, target)})
+	ofImage := m.site.Images[s.Name].Volumes
+	for _, target := range sortedSet(append([]string{m.Source.Data[s.Name]}, ofImage...)) {
+		standsIn := !slices.ContainsFunc(ofImage, func(dir string) bool { return path.Clean(dir) == path.Clean(target) })
+		if free(target) && !(standsIn && m.isOnTmpfs(s, target)) {
+			list = append(list, privateMount{
+				Mount: Mount{Type: volumeMount, Target: target}, volume: volumeKey("data", process, target), anonymous: !standsIn, standsIn: standsIn,
+			})
 		}
 	}
 	return list
+}
+
+// isOnTmpfs reports whether the innermost mount that holds a directory of a service is in memory.
+func (p *Project) isOnTmpfs(s *Service, dir string) bool {
+	mounts := p.mountsOf(s)
+	for _, entry := range s.list("tmpfs") {
+		mounts = append(mounts, Mount{Type: "tmpfs", Target: tmpfsPath(entry)})
+	}
+	var inner Mount
+	for _, m := range mounts {
+		if within(m.Target, dir) && len(m.Target) > len(inner.Target) {
+			inner = m
+		}
+	}
+	return inner.Type == "tmpfs" || p.inMemory(inner)
 }
 
 func (s *Service) list(key string) []any {
