@@ -235,7 +235,7 @@ func (b *broker) stepCore(now int64, batch []step.Event) (alive bool) {
 	for i := range batch {
 		b.take(at, batch[i])
 		if batch[i].Kind == step.EvRead {
-			b.dir.Release(batch[i].Data)
+			clear(batch[i].Data) // a real node reuses the buffer
 		}
 	}
 	b.core.Settle(at, &b.fx)

@@ -55,6 +55,7 @@ type message struct {
 
 	written []byte // buffer of a completed disk write
 	shared  bool   // written must not be reused
+	buffer  []byte // of completed reads, free after this event
 	fault   error  // fatal disk error
 }
 
@@ -268,7 +269,7 @@ func (l *loop) handleMessage(now step.Time, m *message) error {
 	case step.EvSynced:
 		l.syncing = false
 	case step.EvRead:
-		defer l.disk.Release(m.event.Data)
+		defer l.disk.Release(m.buffer)
 	case step.EvCreated:
 		l.creating--
 	case step.EvRequest:
@@ -466,7 +467,7 @@ func diskCallback(mail *queue.Queue[message]) func(...datadir.Done) {
 	return func(list ...datadir.Done) {
 		news := make([]message, len(list))
 		for i, x := range list {
-			news[i] = message{event: x.Event, written: x.Written, shared: x.Shared, fault: x.Fault}
+			news[i] = message{event: x.Event, written: x.Written, shared: x.Shared, buffer: x.Buffer, fault: x.Fault}
 		}
 		mail.Put(news...)
 	}

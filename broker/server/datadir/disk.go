@@ -13,6 +13,7 @@ import (
 
 	"pestle/broker/core"
 	"pestle/broker/internal/queue"
+	"pestle/broker/internal/spare"
 	"pestle/broker/step"
 )
 
@@ -70,9 +71,9 @@ type Disk struct {
 
 	descriptors *descriptors // the same value as fs
 
-	mu    sync.Mutex
-	files map[uint64]*journalFile // all journal files, by sequence number
-	spare []byte                  // buffer to reuse for the next read
+	mu     sync.Mutex
+	files  map[uint64]*journalFile // all journal files, by sequence number
+	spares spare.Pool              // buffers for reads
 
 	paced          atomic.Bool  // see PaceCreation
 	recentSync     atomic.Int64 // moving average of the sync time, in ns
@@ -84,6 +85,7 @@ type Done struct {
 	Event   step.Event // event for the core; Kind is 0 if there is none
 	Written []byte     // buffer of a completed FxWrite
 	Shared  bool       // Written must not be reused
+	Buffer  []byte     // holds the data of this read and of earlier ones; pass it to Release after this event
 	Fault   error      // fatal disk error for which the core has no event
 }
 
@@ -334,64 +336,6 @@ func (d *Disk) remove(n uint64) error {
 		return fmt.Errorf("remove journal file %s: %w", FileName(n), err)
 	}
 	return nil
-}
-
-// Read executes queued reads until stop is closed.
-func (d *Disk) Read(stop <-chan struct{}) {
-	var batch []step.Effect
-	for {
-		select {
-		case <-d.Reads.Wake:
-		case <-stop:
-			return
-		}
-		batch = d.Reads.Take(batch)
-		d.ExecuteReads(batch)
-	}
-}
-
-// ExecuteReads executes a batch of reads in order and reports their results.
-func (d *Disk) ExecuteReads(batch []step.Effect) {
-	for i := range batch {
-		data, err := d.ReadAt(batch[i].File, batch[i].Offset, batch[i].N)
-		d.report(newDone(step.EvRead, &batch[i], data, err))
-	}
-}
-
-// Release hands back a buffer from ReadAt for reuse. The caller must not use data
-// afterwards.
-func (d *Disk) Release(data []byte) {
-	const most = 2 << 20 // size of the largest buffer kept, in bytes
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if n := cap(data); n > cap(d.spare) && n <= most {
-		d.spare = data
-	}
-}
-
-// readBuffer returns a buffer of size bytes, reusing the spare one if it is large enough.
-func (d *Disk) readBuffer(size int64) []byte {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if int64(cap(d.spare)) < size {
-		return make([]byte, size)
-	}
-	data := d.spare[:size]
-	d.spare = nil
-	return data
-}
-
-// ReadAt reads size bytes at offset at of journal file n.
-func (d *Disk) ReadAt(n uint64, at, size int64) ([]byte, error) {
-	f := d.file(n)
-	if f == nil {
-		return nil, fmt.Errorf("read journal file %s: it does not exist", FileName(n))
-	}
-	data := d.readBuffer(size)
-	if _, err := f.ReadAt(data, at); err != nil && size > 0 {
-		return nil, fmt.Errorf("read %d bytes at offset %d of journal file %s: %w", size, at, FileName(n), err)
-	}
-	return data, nil
 }
 
 // maxFile is the size limit, in bytes, of a journal file that is read whole at startup. It

@@ -71,8 +71,6 @@ type Dir interface {
 	// Advance resumes a worker if its system call is over. The results are valid until the
 	// next call of Advance.
 	Advance(now int64, w Worker) []Result
-	// Release hands back the data of a completed read.
-	Release(data []byte)
 	// Retry resumes the workers that found the disk stuck.
 	Retry(now int64)
 	// SpeedUp divides the remaining time of the system calls in progress by factor.

@@ -220,8 +220,6 @@ func (d *dir) report(list ...datadir.Done) {
 	}
 }
 
-func (d *dir) Release(data []byte) { d.real.Release(data) }
-
 func (d *dir) SpeedUp(now, factor int64) {
 	for id := range workers {
 		if w := &d.workers[id]; w.state == waiting && w.due > now {
