@@ -1,8 +1,12 @@
 package sim_test
 
 import (
+	"cmp"
+	"slices"
 	"testing"
+	"time"
 
+	"pestle/history"
 	"pestle/history/queue"
 	"pestle/internal/testsize"
 	"pestle/sim"
@@ -58,5 +62,42 @@ func TestDiscardingHistoriesChangesNoRun(t *testing.T) {
 	got, err := sim.Run(sim.Options{Plan: p, DiscardHistories: true})
 	if err != nil || got.TraceHash != kept.TraceHash || len(got.Histories) > 0 {
 		t.Errorf("the run has %d histories, and the trace hash %x instead of %x (error: %v)", len(got.Histories), got.TraceHash, kept.TraceHash, err)
+	}
+}
+
+// Only a node that is still joining is spared the model's bound on the age of an answer. The answers of a
+// voter that lags, here because it is cut off, must reach the history.
+func TestALaggingVotersStatisticsAreRecorded(t *testing.T) {
+	testsize.Large(t)
+	p := plan(t, "../scenarios/whole-api.yaml", 2, "faults=[{kind: partition, target: follower, shape: isolate, times: 3, for: 4s}]")
+	result, err := sim.Run(sim.Options{Plan: p})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var events []history.Event
+	for _, h := range result.Histories {
+		events = append(events, h.Events...)
+	}
+	slices.SortStableFunc(events, func(a, b history.Event) int { return cmp.Compare(a.T, b.T) })
+	cutOffSince, asked, answers := map[string]int64{}, map[int]bool{}, 0
+	for _, e := range events {
+		if e.Ev == history.Fault && e.Edge == history.EdgeEffective {
+			cutOffSince[e.Target] = e.T
+		} else if e.Ev == history.Fault {
+			delete(cutOffSince, e.Target)
+		}
+		record, _ := queue.Decode(&e) // other events give no record
+		switch r := record.(type) {
+		case *queue.Request:
+			since, isCutOff := cutOffSince[r.Broker]
+			asked[r.N] = r.Op == queue.Stats && isCutOff && e.T > since+int64(time.Second)
+		case *queue.Result:
+			if asked[r.N] && r.Outcome == queue.OK {
+				answers++
+			}
+		}
+	}
+	if answers == 0 {
+		t.Error("the history has no statistics from a broker that had been cut off for a second")
 	}
 }
