@@ -135,9 +135,9 @@ func destroysData(s faults.Spec) bool {
 }
 
 // tooFewReplicas reports whether a fault must be skipped, because it could destroy data of
-// which an operation has left too few copies.
+// which an operation has left too few copies. The copies of the owner's topics are what a run tests.
 func (m *Machine) tooFewReplicas(a *action) bool {
-	return a.on.Role == faults.Broker && destroysData(a.spec) && m.admin.replicas < m.plan.Target.Copies()
+	return a.on.Role == faults.Broker && destroysData(a.spec) && m.admin.replicas < m.plan.Target.Replicas()
 }
 
 // startTask has the host run a task. It replaces the audit in progress, if any.

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"pestle/faults"
+	"pestle/systems/target"
 )
 
 // administered returns a machine at the start of the chaos phase whose host makes
@@ -131,5 +132,16 @@ func TestExitsDuringACommand(t *testing.T) {
 			f.Down = c.down
 			play(t, booted(t, planOf(f)), join([]script{{1000, "-", "impose command"}, {1000, "touched 1 broker-1", "command effective of broker-1"}}, c.steps))
 		})
+	}
+}
+
+func TestATwinWithOneReplicaIsNotSparedAPowerLoss(t *testing.T) {
+	plan := planOf()
+	plan.Target.Kind = "kafka"
+	plan.Target.Twin = &target.Twin{TopicKind: target.TopicKind{Properties: target.Properties{{Name: "replication.factor", Value: "1"}}}}
+	m := booted(t, plan)
+	powerLoss, _ := faults.Find(faults.PowerLoss)
+	if m.admin.replicas != 1 || m.tooFewReplicas(&action{on: m.process("broker-1"), spec: powerLoss}) {
+		t.Errorf("with %d replicas, the power loss is left out", m.admin.replicas)
 	}
 }
