@@ -228,6 +228,9 @@ func (h *projectHost) startupLines(s *service) string {
 func (h *projectHost) startError(s *service, problem string) error {
 	h.blameTracer(s)
 	err := fmt.Errorf("the service %s %s\n  %s says:\n    %s", s.Service, problem, rundir.Log("", s.Process), h.startupLines(s))
+	if c := h.layout.Plan.Target.Config; c != nil {
+		return setup.Error(setup.Target, err, c.Advice())
+	}
 	if h.layout.Plan.Target.Image != "" {
 		return imageError(err)
 	}

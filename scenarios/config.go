@@ -46,7 +46,7 @@ func draftForConfig(file target.ConfigFile, name, path, starter string) string {
 	fmt.Fprintf(&b, "# docs/guides/config-file.md explains the test.\nname: %q\n\n", name)
 	fmt.Fprintf(&b, "target:\n  kind: %s\n  config: %q\n", file.Kind, path)
 	fmt.Fprintf(&b, "  nodes: %d # 1 or 3; %s\n", file.Nodes, file.WhyNodes)
-	b.WriteString("  # image: YOUR_IMAGE   # in place of the installed release\n\n")
+	b.WriteString("  # image: YOUR_IMAGE   # in place of the installed release; its power losses need --set compose.allow=power-loss\n\n")
 	_, workload, _ := strings.Cut(starter, "\nworkload:\n")
 	workload, _, _ = strings.Cut(workload, "\n\n")
 	return b.String() + "workload:\n" + workload + "\n\nfaults: hazards\n"

@@ -33,6 +33,7 @@ func TestInitWritesAScenarioForAConfigurationFile(t *testing.T) {
 	for _, c := range []struct{ kind, file, text, says string }{
 		{"redis", "my cache", "requirepass hunter2\nappendonly yes", "logins and certificates: requirepass"},
 		{"kafka", "server.properties", "ssl.key.password=hunter2\ndefault.replication.factor=3", "3 nodes, because the file has default.replication.factor=3"},
+		{"redis", "redis.conf", "# hunter2", "has no setting"},
 		{"nats", "nats-server.conf", "authorization { token: hunter2 }", "does not turn JetStream on"},
 		{"rabbitmq", "rabbitmq.conf", "default_pass = hunter2", "1 node, because"},
 	} {

@@ -78,7 +78,7 @@ func (l *runner) setupError(cause string) error {
 	case t.ConfiguredElsewhere():
 		advice = "Check that the brokers of target.running are up, and that they let Pestle create and use a topic."
 	case t.Config != nil:
-		advice = "Check that this release accepts " + t.Config.Path + ". Its settings have the same line numbers in the brokers' copies."
+		advice = t.Config.Advice()
 	case len(t.Flags) > 0:
 		advice = "Check that this release accepts target.flags and target.settings."
 	}

@@ -29,6 +29,11 @@ type Override struct {
 // Name returns the last part of the file's path.
 func (c Config) Name() string { return c.Path[strings.LastIndexAny(c.Path, `/\`)+1:] }
 
+// Advice returns what to check if a broker does not start with the file, as sentences.
+func (c Config) Advice() string {
+	return "Check that this release accepts " + c.Path + ". Its settings have the same line numbers in the brokers' copies."
+}
+
 // Portable returns the configuration without the directory of its file. c may be nil.
 func (c *Config) Portable() *Config {
 	if c == nil {

@@ -73,11 +73,13 @@ func readNATS(b *broker) bool {
 		file = "nats-server.conf"
 	}
 	isImages := b.file(file).Path == "" && path.Base(file) == "nats-server.conf" && (len(b.args) > 0 || b.Repository() == "nats") // it has no JetStream
-	if b.needFiles(file); file != "" && !isImages && (len(b.args) > 0 || !isBitnami(b.Image)) {
-		b.readFile(file, "JetStream, the port and the login")
+	const guesses = "JetStream, the port, the login and the peers"
+	b.needFiles(file)
+	if file != "" && !isImages && (len(b.args) > 0 || !isBitnami(b.Image)) {
+		b.readFile(file, guesses)
 	}
 	text := natsInclude.ReplaceAllStringFunc(b.file(file).Text, func(line string) string {
-		return "\n" + b.file(path.Join(path.Dir(file), natsInclude.FindStringSubmatch(line)[1])).Text
+		return "\n" + b.readFile(path.Join(path.Dir(file), natsInclude.FindStringSubmatch(line)[1]), guesses)
 	})
 	o := natsConfig(text, b.Env)
 	b.node.Address = b.at(flags.get("p", "port"), o.get("port", "listen"), b.Env["NATS_CLIENT_PORT_NUMBER"], "4222")
@@ -95,6 +97,8 @@ func readNATS(b *broker) bool {
 	case b.Repository() == "nats-streaming":
 		b.refuse("runs NATS Streaming, which Pestle does not support; use the image nats with --jetstream")
 	case isOn(enabled) || strings.HasPrefix(enabled, "enable"):
+	case strings.Contains(enabled, "$"):
+		b.guess("A variable or a command decides whether " + b.Service + " has JetStream. The scenario assumes that it has.")
 	case b.isGuessed:
 	case cmp.Or(flags.get("cluster", "cluster_listen", "routes"), o.get("cluster")) != "":
 		b.onlyRoutes = true

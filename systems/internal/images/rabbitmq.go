@@ -161,7 +161,7 @@ func rabbitRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, err
 
 		secretVariable: rabbitmq.CookieVariable,
 	}
-	r.Env["RABBITMQ_CONFIG_FILES"], r.Env["RABBITMQ_ENABLED_PLUGINS_FILE"] = dir, configDir+"/plugins"
+	r.Env["RABBITMQ_CONFIG_FILES"], r.Env["RABBITMQ_ENABLED_PLUGINS_FILE"] = dir+"/*.conf", configDir+"/plugins"
 	r.Env["RABBITMQ_MNESIA_BASE"] = r.Data + "/mnesia"
 	if isBitnami(t.Image) { // its entry point sets up a node of its own
 		r.User, r.Entrypoint, r.Command = root, r.Command[:1], t.Flags

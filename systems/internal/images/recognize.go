@@ -103,7 +103,7 @@ func (b *broker) readFile(name, guesses string) string {
 	case f.Unsure:
 		b.guess("The command of " + b.Service + " writes " + name + " in a way that Pestle cannot follow, so " + guesses + " are guesses.")
 	case f.Path == "":
-		b.guess("The configuration file is not among the project's files, so " + guesses + " are guesses.")
+		b.guess("The configuration file " + name + " of " + b.Service + " is not among the project's files, so " + guesses + " are guesses.")
 	}
 	return f.Text
 }

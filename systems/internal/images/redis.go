@@ -103,6 +103,9 @@ func findRedisLosses(b *broker, o options) {
 	if hasOwnFile && o.get("appendonly") == "" {
 		b.guess("The image of " + b.Service + " may have a configuration file, so the port, the login, the replicas and the persistence are guesses.")
 	}
+	if matches("[$`]", o.get("appendonly")+o.get("appendfsync")) {
+		b.guess("A command computes the persistence of " + b.Service + ", so Pestle cannot tell whether it is safe.")
+	}
 	switch {
 	case b.isGuessed:
 	case !isOn(o.get("appendonly")):
@@ -147,11 +150,11 @@ func redisRecipe(t target.Target, _ systems.Node, at systems.Site) (Recipe, erro
 		return Recipe{}, errors.New("target.nodes must be 1, because the images have no common way to run a sentinel")
 	}
 	r := Recipe{Data: at.Dir, Entrypoint: redisEntrypoint(t.Image), Command: redis.System{Target: t}.Arguments(at.Dir, t.Version)}
-	if t.Config != nil { // the entry points take a first argument that ends in .conf for the server's
+	if t.Config != nil {
 		const file = configDir + "/redis.conf"
 		owners, files := t.Config.Texts(configDir)
 		files[file] = owners
-		r.Files, r.Command = files, append([]string{file}, r.Command...)
+		r.Files, r.Command = files, append([]string{"--include", file}, r.Command...) // every entry point passes flags on
 	}
 	return r, nil
 }

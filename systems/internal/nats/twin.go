@@ -41,7 +41,11 @@ func (s System) Wanted() target.Properties {
 		s.BySetting("retention", retention, s.Setting("retention")),
 	}
 	if interval, given := s.Settings[syncInterval]; given {
-		list = append(list, s.BySetting(syncInterval, syncInterval, map[string]string{"always": "always", "2m": "2m0s"}[interval]))
+		reported := map[string]string{"always": "always"}[interval]
+		if length, err := time.ParseDuration(interval); err == nil {
+			reported = length.String()
+		}
+		list = append(list, s.BySetting(syncInterval, syncInterval, reported))
 	}
 	list = s.ByPrecedence(list)
 	canBeAsync := list.Value(storage) == "file" && list.Value(replicaCount) == "1"

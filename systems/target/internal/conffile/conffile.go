@@ -131,6 +131,9 @@ func Read(kind, path string) (Copy, error) {
 	if err := c.finish(c); err != nil {
 		return Copy{}, err
 	}
+	if len(c.settings) == 0 {
+		c.note("The file has no setting, so the test has the broker's defaults.")
+	}
 	return c.result()
 }
 

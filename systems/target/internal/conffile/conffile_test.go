@@ -161,6 +161,7 @@ func TestARefusalNamesItsCause(t *testing.T) {
 		"JetStream is off":                          {"nats.conf", "jetstream { enabled: false }"},
 		"nats.conf:2: the block has no closing }":   {"nats.conf", "\njetstream {\n"},
 		"nats.conf:1: a value is missing":           {"nats.conf", `token: "hunter2`},
+		"nats.conf:1: the setting has no value":     {"nats.conf", "port:\njetstream: enabled"},
 		"Erlang terms":                              {"rabbitmq.config", "[{rabbit, []}]."},
 		"does not download":                         {"rabbitmq.conf", "definitions.https.url = https://example.org"},
 		"pestle init --compose":                     {"redis.yaml", "services:\n  redis: {}"},

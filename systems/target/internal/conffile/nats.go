@@ -107,6 +107,9 @@ func (s *natsScanner) setting(prefix string, depth int) error {
 	if key == nil {
 		return fmt.Errorf("%d: the name of a setting is missing, or a bracket or a quote has no partner", lineAt(s.text, s.at))
 	}
+	if depth == 0 && matches(`[:=][ \t]*\n`, key[0]) && !strings.HasPrefix(s.text[s.at:], "{") { // the next line is no value
+		return fmt.Errorf("%d: the setting has no value", lineAt(s.text, from))
+	}
 	s.entries = append(s.entries, entry{key: prefix + strings.ToLower(unquote(key[1])), from: from})
 	start := s.at
 	if err := s.value(s.entries[i].key+".", depth); err != nil {
