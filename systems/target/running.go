@@ -4,6 +4,7 @@ package target
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 )
 
@@ -28,6 +29,11 @@ func (t Target) InProject() bool {
 
 // Existing reports whether the brokers run before and after the run, and may hold real data.
 func (t Target) Existing() bool { return len(t.Running) > 0 && !t.InProject() }
+
+// ServesHTTP reports whether Pestle knows the HTTP port of every broker.
+func (t Target) ServesHTTP() bool {
+	return !slices.ContainsFunc(t.Running, func(n Node) bool { return n.HTTP == "" })
+}
 
 // MaxRunning is the maximum number of brokers in an external cluster.
 const MaxRunning = 9
