@@ -55,13 +55,10 @@ func (r *redeployer) renamePod(ctx context.Context, s *service, hostName string,
 	}
 	endpoints := endpointsAfter(old, s.Service, hostName)
 	config, host := old.Config, old.HostConfig
-	config.Hostname = hostName
 	if keepsCanonicalName {
-		host.ExtraHosts = slices.DeleteFunc(host.ExtraHosts, func(entry string) bool { return strings.HasPrefix(entry, s.Service+":") })
-		for _, name := range slices.Sorted(maps.Keys(endpoints)) {
-			host.ExtraHosts = append(host.ExtraHosts, s.Service+":"+old.NetworkSettings.Networks[name].IPAddress)
-		}
+		host.ExtraHosts = canonicalHosts(old, s.Service, hostName)
 	}
+	config.Hostname = hostName
 	if err := errors.Join(p.close(), api.ContainerRemove(ctx, p.owner, container.RemoveOptions{Force: true})); err != nil {
 		return err
 	}
@@ -70,6 +67,22 @@ func (r *redeployer) renamePod(ctx context.Context, s *service, hostName string,
 	}
 	p.addresses = nil
 	return r.objects.runAgent(ctx, p, projectAgent)
+}
+
+// canonicalHosts returns a container's extra hosts, with which its addresses resolve to the name of its service.
+// A resolver may return only the first address of a name, and Java accepts a canonical name only if that leads back
+// to the address of the host name. Both names therefore get the same first address.
+func canonicalHosts(old container.InspectResponse, service, hostName string) []string {
+	hosts := slices.DeleteFunc(slices.Clone(old.HostConfig.ExtraHosts), func(entry string) bool {
+		return strings.HasPrefix(entry, service+":") || strings.HasPrefix(entry, old.Config.Hostname+":")
+	})
+	networks := old.NetworkSettings.Networks
+	for _, name := range []string{service, hostName} {
+		for _, key := range slices.Sorted(maps.Keys(networks)) {
+			hosts = append(hosts, name+":"+networks[key].IPAddress)
+		}
+	}
+	return hosts
 }
 
 // endpointsAfter returns a container's places in its networks, where it answers to a new host name.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/mount"
+	"github.com/docker/docker/api/types/network"
 
 	"pestle/compose/internal/stack"
 )
@@ -44,6 +45,17 @@ func TestAVolumeIsReplacedHoweverComposeMountsIt(t *testing.T) {
 	host := &container.HostConfig{Binds: []string{"copy-a.2:/a:rw", "copy-kept:/kept"}, Mounts: []mount.Mount{{Source: "copy-b", Target: "/b"}}}
 	first, second := remount(host, "copy-a", "copy-a.3"), remount(host, "copy-b", "copy-b.3")
 	if got := strings.Join([]string{first, second, host.Binds[0], host.Binds[1], host.Mounts[0].Source}, " "); got != "copy-a.2 copy-b copy-a.3:/a:rw copy-kept:/kept copy-b.3" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestANewHostNameLeadsToTheSameAddressAsItsService(t *testing.T) {
+	old := container.InspectResponse{
+		ContainerJSONBase: &container.ContainerJSONBase{HostConfig: &container.HostConfig{ExtraHosts: []string{"db:10.9.0.1", "bus:10.1.0.9", "old:10.1.0.9"}}},
+		Config:            &container.Config{Hostname: "old"},
+		NetworkSettings:   &container.NetworkSettings{Networks: map[string]*network.EndpointSettings{"b": {IPAddress: "10.2.0.3"}, "a": {IPAddress: "10.1.0.3"}}},
+	}
+	if got := strings.Join(canonicalHosts(old, "bus", "new"), " "); got != "db:10.9.0.1 bus:10.1.0.3 bus:10.2.0.3 new:10.1.0.3 new:10.2.0.3" {
 		t.Errorf("got %s", got)
 	}
 }
