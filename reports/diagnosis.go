@@ -171,8 +171,10 @@ func (f *brokerFailure) diagnose(trial *FileTrial) *Diagnosis {
 		if f.plan.Target.Size() > 1 {
 			who = "One " + who + " broker"
 		}
+	case checker.CommitMonotonic:
+		d.hintAt(f.explainingDangers())
 	case checker.NoDataLoss, checker.LastValue:
-		d.Remedies, d.IsOwners = lossHints(f.plan.Target, f.setup, f.outage(), f.evicted)
+		f.hintAtLoss(d)
 		if f.mayMissSyncs && d.Remedies == nil && f.outage() >= target.PowerWasLost {
 			d.Doubt = unseenSyncs
 		}

@@ -161,29 +161,39 @@ func newSetupView(s *target.Setup) *setupView {
 	return v
 }
 
-// lossHints returns a hint for each setting that may explain a loss. setup may be nil. An eviction that was
-// seen explains it alone.
-func lossHints(t target.Target, setup *target.Setup, outage target.Outage, evicted bool) (hints []string, areOwners bool) {
-	if setup == nil {
-		return t.LossySettings(outage), false
+// explainingDangers returns the settings in force that may explain the failure. An eviction that was seen
+// explains it alone. Those that follow from target.settings on Pestle's own brokers have hints of their own.
+func (f *brokerFailure) explainingDangers() []target.Endangered {
+	if f.setup == nil {
+		return nil
 	}
-	for _, d := range t.DangersIn(setup) {
-		explains := d.Danger.After <= outage && d.Danger.After != target.NoOutage
-		if evicted {
-			explains = d.Danger.After == target.NoOutage
-		}
-		if explains && (t.ConfiguredByOwner() || d.Source == target.FlagsKey) {
-			hints = append(hints, describeDanger(d))
-			areOwners = areOwners || d.IsOwners()
-		}
+	t, outage := f.plan.Target, f.outage()
+	return slices.DeleteFunc(t.DangersIn(f.setup), func(d target.Endangered) bool {
+		isEviction := d.Danger.After == target.NoOutage
+		return isEviction != f.evicted || d.Danger.After > outage || !t.ConfiguredByOwner() && d.Source != target.FlagsKey
+	})
+}
+
+// hintAtLoss adds a hint for each setting that may explain a loss of messages.
+func (f *brokerFailure) hintAtLoss(d *Diagnosis) {
+	dangers := f.explainingDangers()
+	if slices.ContainsFunc(dangers, func(e target.Endangered) bool { return e.Danger.LosesMessages() }) {
+		d.hintAt(dangers) // all of them, so that the next run does not fail for the rest
 	}
-	switch {
-	case evicted:
-		return hints, areOwners
-	case t.ConfiguredByOwner():
-		return append(hints, t.LossyClientSettings(outage)...), areOwners
+	switch t := f.plan.Target; {
+	case f.evicted:
+	case f.setup != nil && t.ConfiguredByOwner():
+		d.Remedies = append(d.Remedies, t.LossyClientSettings(f.outage())...)
+	default:
+		d.Remedies = append(d.Remedies, t.LossySettings(f.outage())...)
 	}
-	return append(hints, t.LossySettings(outage)...), areOwners
+}
+
+func (d *Diagnosis) hintAt(dangers []target.Endangered) {
+	for _, e := range dangers {
+		d.Remedies = append(d.Remedies, describeDanger(e))
+		d.IsOwners = d.IsOwners || e.IsOwners()
+	}
 }
 
 // describeDanger names a setting in its owner's words, with its place, its harm and its remedy.

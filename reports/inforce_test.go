@@ -79,3 +79,12 @@ func TestTheSummaryAndThePageShowTheSettingsAndTheTwin(t *testing.T) {
 		}
 	}
 }
+
+func TestUnreplicatedOffsetsExplainALostCommitAndNoLostMessage(t *testing.T) {
+	for slug, hints := range map[string]int{checker.CommitMonotonic: 1, checker.NoDataLoss: 0} {
+		c := ownersCase("kafka", ofBroker(target.OffsetCopies, "", "1", "")).ack(2, oneLoss.ID).outage(5, faults.PowerLoss)
+		if run, _ := c.fails(slug, oneLoss); len(run.Diagnosis.Remedies) != hints {
+			t.Errorf("%s has the hints %q", slug, run.Diagnosis.Remedies)
+		}
+	}
+}

@@ -10,13 +10,19 @@ import (
 
 // This file says which properties of topics and brokers lose acknowledged messages.
 
-// Danger is a property whose value is known to lose acknowledged messages.
+// Danger is a property whose value is known to lose acknowledged messages, or the positions of consumers.
 type Danger struct {
 	Name   string // the property
 	After  Outage // the mildest outage in which it does so; NoOutage for an eviction
 	Why    string // a clause whose subject is the property
 	Remedy string // a sentence
 }
+
+// OffsetCopies is the property of a Kafka broker that decides whether a group's offsets survive it.
+const OffsetCopies = "offsets.topic.replication.factor"
+
+// LosesMessages reports false for a danger that loses only the positions of consumers.
+func (d Danger) LosesMessages() bool { return d.Name != OffsetCopies }
 
 // Dangers returns the dangers among the properties of the target's topic and of one broker.
 func (t Target) Dangers(list Properties) []Danger {
@@ -63,6 +69,9 @@ func kafkaDangers(p Properties, copies int) []Danger {
 	})
 	list.addIf(unsynced && p.Value("flush.messages") != "", Danger{
 		"flush.messages", Blackout, "acknowledges a message before it is synced, so a power loss of all its replicas can lose it", "Set it to 1.",
+	})
+	list.addIf(unsynced && copies > 1 && p.Value(OffsetCopies) == "1", Danger{
+		OffsetCopies, PowerWasLost, "keeps a group's offsets on one broker, whose power loss can take them back", "Set it to " + strconv.Itoa(copies) + ".",
 	})
 	return list
 }

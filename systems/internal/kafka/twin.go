@@ -34,8 +34,7 @@ const (
 	cleanupPolicy  = "cleanup.policy"
 )
 
-// offsetCopies is the property of a broker that decides whether a group's offsets survive it.
-const offsetCopies = "offsets.topic.replication.factor"
+const offsetCopies = target.OffsetCopies
 
 // defaulted is a property of a topic, and the key of a broker that gives it its default.
 type defaulted struct{ name, key string }
