@@ -71,7 +71,8 @@ func (c credentials) secureNATS(n systems.Node, args []string) ([]string, error)
 	text, err := os.ReadFile(file)
 	cert, key, ca := c.files(n)
 	block := fmt.Sprintf("tls { cert_file: %q, key_file: %q, ca_file: %q }\n", cert, key, ca)
-	config, _, _ := strings.Cut(strings.Replace(string(text), "cluster {", "cluster { "+block, 1), "accounts {")
+	config := strings.Replace(string(text), "cluster {", "cluster { "+block, 1)
+	config = strings.Replace(config, "accounts {", "# accounts {", 1) // a token excludes users
 	return args, errors.Join(err, os.WriteFile(file, fmt.Appendf(nil, "%s%sauthorization { token: %q }\n", config, block, c.token), 0o600))
 }
 
