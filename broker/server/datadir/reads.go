@@ -49,21 +49,33 @@ func countNeighbors(batch []step.Effect) int {
 	return len(batch)
 }
 
-// readNeighbors serves reads with one call. If that fails, it tries each of them alone, so that a
-// bad sector costs only the message that is on it.
+// readNeighbors serves reads with one call, if that succeeds.
 func (d *Disk) readNeighbors(reads []step.Effect) {
 	first, last := &reads[0], &reads[len(reads)-1]
 	span, err := d.ReadAt(first.File, first.Offset, last.Offset+last.N-first.Offset)
-	switch {
-	case err == nil:
-		d.report(splitSpan(reads, span)...)
-	case len(reads) == 1:
-		d.report(newDone(step.EvRead, first, nil, err))
-	default:
-		for i := range reads {
-			d.readNeighbors(reads[i : i+1])
-		}
+	if err != nil {
+		d.report(d.locateFailure(reads, err)...)
+		return
 	}
+	d.report(splitSpan(reads, span)...)
+}
+
+// locateFailure tries each read of a failed call alone, so that a bad sector costs only the message that
+// is on it. If the others succeed, the last read gets the failure: the core must hear of every disk error.
+func (d *Disk) locateFailure(reads []step.Effect, failure error) (results []Done) {
+	located := false
+	for i := range reads {
+		read := &reads[i]
+		if i == len(reads)-1 && !located {
+			return append(results, newDone(step.EvRead, read, nil, failure))
+		}
+		data, err := d.ReadAt(read.File, read.Offset, read.N)
+		located = located || err != nil
+		done := newDone(step.EvRead, read, data, err)
+		done.Buffer = data
+		results = append(results, done)
+	}
+	return results
 }
 
 // splitSpan returns the results of reads, given the bytes from the start of the first to the end of the last.

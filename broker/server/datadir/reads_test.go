@@ -13,12 +13,16 @@ import (
 type spottyFile struct {
 	File
 	bad   int64
+	heals bool // it fails only once
 	reads int
 }
 
 func (f *spottyFile) ReadAt(p []byte, at int64) (int, error) {
 	f.reads++
 	if at <= f.bad && f.bad < at+int64(len(p)) {
+		if f.heals {
+			f.bad = -1
+		}
 		return 0, errors.New("bad sector")
 	}
 	return f.File.ReadAt(p, at)
@@ -66,6 +70,17 @@ func TestABadSectorFailsOnlyItsOwnMessage(t *testing.T) {
 	r.ExecuteReads(reads)
 	for i := range reads {
 		if ev := r.results[i].Event; ev.Failed != (i == 3) {
+			t.Errorf("message %d: failed is %v: %s", i, ev.Failed, ev.Text)
+		}
+	}
+}
+
+func TestAnErrorThatDoesNotRecurIsStillReported(t *testing.T) {
+	r := newReadRig(0)
+	r.first.heals = true
+	r.ExecuteReads(backlog(5, 1000))
+	for i := range 5 {
+		if ev := r.results[i].Event; ev.Failed != (i == 4) {
 			t.Errorf("message %d: failed is %v: %s", i, ev.Failed, ev.Text)
 		}
 	}
