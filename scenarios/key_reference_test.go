@@ -43,7 +43,7 @@ var keyReaders = []keyReader{
 	},
 	forBrokers: {
 		title:  "Keys for brokers",
-		intro:  "These keys configure a broker and the clients that test it. [Capabilities](capabilities.md) says which system supports which of them.",
+		intro:  "These keys configure a broker and the clients that test it. `pestle systems capabilities` says which system supports which of them.",
 		suffix: " for brokers",
 		paths: strings.Fields(`baseline general mix files features application.builtin target.file target.durability target.settings
 			target.draw target.existing_topic target.disk workload.delivery workload.consume workload.discovery

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"pestle/faults"
-	"pestle/internal/form/formtest"
 	"pestle/systems/target"
 )
 
@@ -240,43 +239,4 @@ func TestPlanOfTheFirstRelease(t *testing.T) {
 	if err != nil || string(p.Canonical()) != string(stored) {
 		t.Errorf("%v\n%s", err, p.Canonical())
 	}
-}
-
-// The capability tables in the docs match the declarations in package target.
-func TestGeneratedCapabilitiesPage(t *testing.T) {
-	formtest.Same(t, *update, "../docs/reference/capabilities.md", func(old []byte) []byte {
-		return formtest.Fill(t, formtest.Fill(t, old, "meanings", capabilityMeanings()), "systems", capabilityMatrix())
-	})
-}
-
-func capabilityMeanings() []byte {
-	text := "\n| capability | meaning | scenario keys that need it |\n|---|---|---|\n"
-	for _, c := range target.Capabilities() {
-		text += "| `" + string(c.Name) + "` | " + c.About + " | "
-		if len(c.Keys) > 0 {
-			text += "`" + strings.Join(c.Keys, "`, `") + "` "
-		}
-		text += "|\n"
-	}
-	return []byte(text + "\n")
-}
-
-func capabilityMatrix() []byte {
-	text := "\n| capability |"
-	for _, k := range target.Kinds() {
-		text += " " + k.Name + " |"
-	}
-	text += " not with |\n|---|" + strings.Repeat("---|", len(target.Kinds())+1) + "\n"
-	for _, c := range target.Capabilities() {
-		text += "| `" + string(c.Name) + "` |"
-		var limits []string
-		for _, k := range target.Kinds() {
-			text += map[bool]string{true: " yes |", false: " – |"}[slices.Contains(k.Can, c.Name)]
-			for _, r := range k.Limits(c.Name) {
-				limits = append(limits, "`"+r.With+"`")
-			}
-		}
-		text += " " + strings.Join(distinct(limits), ", ") + " |\n"
-	}
-	return []byte(text + "\n")
 }

@@ -18,8 +18,8 @@ import (
 func benchCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "bench",
-		Short:   "Benchmark the simulator and the broker",
-		Example: "  # These need an idle machine:\n  pestle bench broker\n  pestle bench sim\n  pestle bench publish --nodes 1",
+		Short:   "Measure the throughput and latency of a broker",
+		Example: "  # These need an idle machine:\n  pestle bench broker\n  pestle bench publish --nodes 1",
 		Args:    cobra.NoArgs,
 	}
 	cmd.AddCommand(benchSimCommand(), benchPublishCommand(), benchBrokerCommand())

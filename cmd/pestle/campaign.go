@@ -95,9 +95,7 @@ cluster, go one at a time, and the campaign says so. --parallel fixes the number
 About every 25 s, the campaign prints what each of these runs is doing.
 
 --shard 2/4 runs the second quarter of the seeds; combine the four shards with
-pestle merge. --kubernetes N runs nothing and prints a manifest with two Jobs: one
-runs N shards, and the other merges them and runs the gate. See
-docs/guides/sharding.md.
+pestle merge. docs/guides/sharding.md also has the flags for Kubernetes.
 
 Exit codes, in order of precedence: 1 a run failed, 2 a harness error, such as a
 system that is not installed, 3 a run was inconclusive or the campaign was
@@ -108,10 +106,7 @@ interrupted, 0 all runs passed. A usage error exits with 64.`,
   # These need minutes or hours:
   pestle campaign swarm first-light --seeds 500 --from 10001 --budget 30m
   pestle campaign swarm --seeds 500 --set target.durability=memory --until-finding
-  pestle campaign targets/redis-files   # after pestle systems install redis
-
-  # The jobs that this writes need Kubernetes, the image and the volume claim:
-  pestle campaign swarm --seeds 4000 --kubernetes 4 --image pestle:dev --claim campaigns > jobs.yaml`,
+  pestle campaign targets/redis-files   # after pestle systems install redis`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return runCampaign(cmd, args, f) },
 	}

@@ -23,9 +23,9 @@ var withoutJSON = map[string]string{
 func TestStaticEveryVisibleCommandIsDocumented(t *testing.T) {
 	const longestSummary = 70
 	root := rootCommand()
-	for _, cmd := range visibleCommands(root) {
+	for _, cmd := range documentedCommands(root) {
 		path := cmd.CommandPath()
-		if cmd.Parent() == root && cmd.GroupID == "" {
+		if cmd.Parent() == root && !cmd.Hidden && cmd.GroupID == "" {
 			t.Errorf("%s has no group; add it to commandGroups", path)
 		}
 		if cmd.Short == "" || len(cmd.Short) > longestSummary || strings.HasSuffix(cmd.Short, ".") {

@@ -46,7 +46,7 @@ func isQuick(line string) bool {
 
 func commandsWithHelp() []*cobra.Command {
 	root := rootCommand()
-	return append(visibleCommands(root), root)
+	return append(documentedCommands(root), root)
 }
 
 func TestStaticExampleIsRunOrSaysWhatItNeeds(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/broker/command"
+	"pestle/internal/cli"
 )
 
 // commandGroup is one section of the command list in `pestle help --all`.
@@ -20,9 +21,27 @@ type commandGroup struct {
 var commandGroups = []commandGroup{
 	{"test", "Test a broker or a service:", []string{"run", "init", "scenarios", "plan", "check", "report", "replay", "shrink", "pack", "systems", "doctor", "down"}},
 	{"campaigns", "Run campaigns and gate releases:", []string{"campaign", "gate", "merge", "history", "serve"}},
-	{"broker", "Operate Pestle's broker:", command.Names()},
-	{"maintainers", "For maintainers:", []string{"bench", "explore", "selftest", "track-record", "antithesis"}},
-	{"other", "Other commands:", []string{"version", "completion", "help"}},
+	{"broker", "Operate Pestle's broker:", slices.Concat(command.Names(), []string{"bench"})},
+	{"other", "Other commands:", []string{"antithesis", "version", "completion", "help"}},
+}
+
+// Only Pestle's maintainers need these commands and flags, so the help does not list them.
+// CONTRIBUTING.md does.
+var (
+	maintainerCommands = []string{"pestle explore", "pestle selftest", "pestle track-record", "pestle bench sim"}
+	maintainerFlags    = map[string]string{"pestle run": "plant", "pestle shrink": "save"}
+)
+
+// hideMaintainerTools takes maintainerCommands and maintainerFlags out of the help. They still work.
+func hideMaintainerTools(root *cobra.Command) {
+	cli.Walk(root, func(cmd *cobra.Command) {
+		if slices.Contains(maintainerCommands, cmd.CommandPath()) {
+			cmd.Hidden = true
+		}
+		if name, found := maintainerFlags[cmd.CommandPath()]; found {
+			cmd.Flag(name).Hidden = true
+		}
+	})
 }
 
 func init() {
@@ -52,6 +71,18 @@ var mainCommands = []string{"run", "scenarios", "campaign", "replay", "gate", "i
 
 const exitCodes = "Exit codes: 0 pass, 1 violation, 2 error, 3 inconclusive, 64 usage error."
 
+// conventions ends the full help.
+const conventions = `
+Exit codes:
+  0   The command succeeded, or the test passed.
+  1   A property was violated, or the gate is red.
+  2   Pestle itself failed, or the operation could not be completed.
+  3   The result is inconclusive: nothing was violated, but evidence is missing.
+  64  The command line or an input file is invalid.
+
+With --json, standard output ends with the result as JSON, and progress goes to
+standard error. docs/reference/json-fields.md describes the fields.`
+
 // shortenHelp limits the help of root to mainCommands, and gives its help command the flag --all.
 func shortenHelp(root *cobra.Command) {
 	help, _, _ := root.Find([]string{"help"}) // rootCommand has added it
@@ -64,7 +95,7 @@ func shortenHelp(root *cobra.Command) {
 			fullHelp(cmd, args)
 		case *all:
 			fullHelp(cmd, args)
-			fmt.Fprintln(cmd.OutOrStdout(), exitCodes)
+			fmt.Fprintln(cmd.OutOrStdout(), conventions)
 		default:
 			writeShortHelp(cmd.OutOrStdout(), root)
 		}

@@ -23,11 +23,11 @@ func executeLine(t *testing.T, args ...string) (int, string) {
 	return cli.Execute(t.Context(), root, args), out.String()
 }
 
-// visibleCommands returns the commands that help texts list, parents first.
-func visibleCommands(parent *cobra.Command) (list []*cobra.Command) {
+// documentedCommands returns the commands for users and maintainers, parents first.
+func documentedCommands(parent *cobra.Command) (list []*cobra.Command) {
 	for _, cmd := range parent.Commands() {
-		if !cmd.Hidden {
-			list = append(append(list, cmd), visibleCommands(cmd)...)
+		if !cmd.Hidden || slices.Contains(maintainerCommands, cmd.CommandPath()) {
+			list = append(append(list, cmd), documentedCommands(cmd)...)
 		}
 	}
 	return list
@@ -75,12 +75,23 @@ func TestFullHelpListsEveryCommandExceptInternalOnes(t *testing.T) {
 	if strings.Contains(help, "Additional Commands") {
 		t.Errorf("a command has no group:\n%s", help)
 	}
-	for _, name := range []string{"workload", "stop-faults", "agent", "campaign-worker", "shrink-worker"} {
+	for _, name := range []string{"workload", "stop-faults", "agent", "campaign-worker", "shrink-worker", "explore", "selftest", "track-record"} {
 		if strings.Contains(help, "\n  "+name+" ") {
 			t.Errorf("the help lists the internal command %s", name)
 		}
 		if code, out := executeLine(t, name, "--help"); code != exitPass || !strings.Contains(out, "pestle "+name) {
 			t.Errorf("pestle %s --help: exit code %d:\n%s", name, code, out)
+		}
+	}
+}
+
+func TestHelpOmitsFlagsThatFewNeed(t *testing.T) {
+	for name, flag := range map[string]string{"run": "plant", "shrink": "save", "campaign": "claim"} {
+		if _, help := executeLine(t, name, "--help"); strings.Contains(help, "--"+flag) {
+			t.Errorf("pestle %s --help shows --%s", name, flag)
+		}
+		if _, out := executeLine(t, name, "--"+flag); !strings.Contains(out, "needs an argument") {
+			t.Errorf("pestle %s does not know --%s: %s", name, flag, out)
 		}
 	}
 }
@@ -106,7 +117,7 @@ func TestUnknownSubcommandIsAUsageError(t *testing.T) {
 		"campaig":                           "did you mean campaign?",
 		"cluster statsu --json":             "did you mean status?",
 		"cluster --http 127.0.0.1:1 statsu": "did you mean status?",
-		"bench nonsense":                    "use one of: sim, publish, broker",
+		"bench nonsense":                    "use one of: publish, broker",
 		"version nonsense":                  `unexpected argument "nonsense"`,
 		"gate --policy gate.yaml":           "missing argument CAMPAIGN",
 	} {
@@ -130,7 +141,7 @@ func TestCompletion(t *testing.T) {
 	// 8 offers files with the listed extensions, and 16 offers directories.
 	for line, want := range map[string]string{
 		"camp":                                 "campaign :4",
-		"track":                                "track-record :4",
+		"track":                                ":4",
 		"run first-":                           "first-light first-try.yaml :4",
 		"run ./":                               "yaml yml json :8",
 		"campaign swarm --world ":              "sim process docker vm :4",

@@ -44,6 +44,12 @@ func (k *kubernetesFlags) define(flags *pflag.FlagSet) {
 	flags.StringVar(&k.policy, "policy", "", "with --kubernetes: the gate's policy `file` (default: no gate; the result is the verdict of the merged campaign)")
 	flags.StringVar(&k.name, "name", "", "with --kubernetes: `prefix` of the Jobs' names (default pestle-<scenario>-<time>)")
 	flags.DurationVar(&k.wait, "wait", defaultWait, "with --kubernetes: give up when no shard has made progress for this long")
+	// Few users need these flags. They are in the manual, so the step compat must keep them.
+	for _, name := range []string{"kubernetes", "image", "claim", "policy", "name", "wait"} {
+		flag := flags.Lookup(name)
+		flag.Hidden = true
+		flag.Annotations = map[string][]string{"manual": {"docs/guides/sharding.md"}}
+	}
 }
 
 // check rejects flags that require --kubernetes when it is absent, and flags that conflict

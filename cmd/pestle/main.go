@@ -55,6 +55,7 @@ faults, and checks every message. It includes a replicated broker of its own.`,
 	cli.AddHelpCommand(root)
 	cli.AddCompletionCommand(root)
 	groupCommands(root)
+	hideMaintainerTools(root) // after StopOnHangup, which skips hidden commands
 	shortenHelp(root)
 	cli.ExplainUsageErrors(root)
 	cli.RegisterCompletions(root, argumentCompletion, flagCompletion)

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// This file lays out the list of scenarios for a terminal.
+// This file lays out the list of scenarios for people.
 
 // scenarioGroup is one section of the list. A scenario belongs to the first group that has it.
 type scenarioGroup struct {
@@ -19,7 +19,7 @@ type scenarioGroup struct {
 
 var scenarioGroups = []scenarioGroup{
 	{"Pestle's own broker, simulated, with nothing to install:", true, func(s scenarioEntry) bool {
-		return slices.Contains([]string{"first-light", "hazards", "swarm"}, s.Name)
+		return slices.Contains([]string{"everything", "first-light", "hazards", "swarm"}, s.Name)
 	}},
 	{"Other brokers with safe settings, after pestle systems install NAME:", true, func(s scenarioEntry) bool {
 		return strings.HasSuffix(s.Name, "-safe")
@@ -55,7 +55,7 @@ func writeScenarioGroups(out io.Writer, list []scenarioEntry, all bool, width in
 			fmt.Fprintln(out)
 		}
 	}
-	paragraph("Run one with pestle run NAME. To test your own service, run pestle init.")
+	paragraph("Run one with pestle run NAME. For your own broker or service, run pestle init.")
 	if omitted > 0 {
 		paragraph(fmt.Sprintf("pestle scenarios --all lists %d more, with full descriptions.", omitted))
 	}

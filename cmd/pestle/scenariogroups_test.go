@@ -19,8 +19,8 @@ func TestScenariosInATerminal(t *testing.T) {
 
 	short := render(false, 80)
 	checkFits(t, short, 80, 23)
-	if first := strings.Split(short, "\n")[1]; !strings.HasPrefix(first, "  first-light ") {
-		t.Errorf("the list starts with %q, want first-light", first)
+	if first, _, _ := strings.Cut(short, "\n\n"); !strings.Contains(first, "\n  hazards ") {
+		t.Errorf("the first group lacks hazards:\n%s", first)
 	}
 	if !strings.Contains(short, "pestle scenarios --all") {
 		t.Errorf("the short list does not say where the others are:\n%s", short)

@@ -3,6 +3,8 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io"
+	"math"
 	"strings"
 	"text/tabwriter"
 
@@ -32,12 +34,14 @@ func scenariosCommand() *cobra.Command {
 		Long: `List the scenarios that are built into this binary. Pass a name to pestle run,
 plan or campaign.
 
-In a terminal, the list has only the scenarios to start with, in groups. With --all
-or --system, it has every scenario. Piped output is always one table of all of them.
+The list has the scenarios to start with. With --all, --system or --json, it has
+the others too.
 
-In that table, SYSTEM is the system under test. WORLDS are the values that --world
-accepts for the scenario, and the first one is the default.`,
+If the output of --all or --system is piped, it is one table. SYSTEM is the system
+under test. WORLDS are the values that --world accepts, and the first one is the
+default. A scenario for the process world also runs with --world vm.`,
 		Example: `  pestle scenarios
+  pestle scenarios --all
   pestle scenarios --system kafka
   pestle scenarios --json | jq -r '.scenarios[] | select(.worlds[0] == "sim").name'   # needs jq`,
 		Args: cobra.NoArgs,
@@ -54,22 +58,33 @@ accepts for the scenario, and the first one is the default.`,
 			if asJSON {
 				return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]any{"scenarios": list})
 			}
-			if width, isTerminal := cli.TerminalWidth(cmd.OutOrStdout()); isTerminal {
-				writeScenarioGroups(cmd.OutOrStdout(), list, all || system != "", width)
-				return nil
-			}
-			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
-			fmt.Fprintln(table, "NAME\tSYSTEM\tWORLDS\tDESCRIPTION")
-			for _, s := range list {
-				fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", s.Name, s.System, strings.Join(s.Worlds, ","), s.About)
-			}
-			return table.Flush()
+			return writeScenarios(cmd.OutOrStdout(), list, all || system != "")
 		},
 	}
 	cmd.Flags().StringVar(&system, "system", "", "list only the scenarios that test this `system`")
-	cmd.Flags().BoolVar(&all, "all", false, "in a terminal, list every scenario")
+	cmd.Flags().BoolVar(&all, "all", false, "list every scenario")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the list as one JSON object")
 	return cmd
+}
+
+// writeScenarios prints the scenarios to start with, or the whole list. A program that reads the
+// whole list gets a table.
+func writeScenarios(out io.Writer, list []scenarioEntry, whole bool) error {
+	width, isTerminal := cli.TerminalWidth(out)
+	switch {
+	case isTerminal:
+		writeScenarioGroups(out, list, whole, width)
+		return nil
+	case !whole:
+		writeScenarioGroups(out, list, false, math.MaxInt)
+		return nil
+	}
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "NAME\tSYSTEM\tWORLDS\tDESCRIPTION")
+	for _, s := range list {
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", s.Name, s.System, strings.Join(s.Worlds, ","), s.About)
+	}
+	return table.Flush()
 }
 
 // listScenarios returns the built-in scenarios of a system, or all of them if system is "".

@@ -27,3 +27,14 @@ func TestScenariosListsEveryBuiltInScenario(t *testing.T) {
 	}
 	outputOf(t, exitUsage, "scenarios", "--system", "nosuch")
 }
+
+func TestPipedScenariosAreShortUnlessAllAreAskedFor(t *testing.T) {
+	short := outputOf(t, exitPass, "scenarios")
+	if n := strings.Count(short, "\n  "); n != 12 || !strings.Contains(short, "pestle scenarios --all") {
+		t.Errorf("the list has %d scenarios, want a dozen and the way to the others:\n%s", n, short)
+	}
+	table := outputOf(t, exitPass, "scenarios", "--all")
+	if got, want := strings.Count(table, "\n"), 1+len(scenarios.Names()); got != want {
+		t.Errorf("the table has %d lines, want %d", got, want)
+	}
+}

@@ -54,7 +54,6 @@ Exit codes: 0 the result was saved, 2 harness error, 3 the run does not fail (or
 longer fails) or the search ended before its first failing run, 64 usage error.`,
 		Example: `  # These need the directory of a failed run:
   pestle shrink runs/first-light-7
-  pestle shrink runs/first-light-7 --save acked-before-sync   # in a clone of Pestle
   pestle shrink campaigns/nightly/runs/kafka-3 --within 30m   # for a run with real processes`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return shrinkRun(cmd, args[0], f) },

@@ -13,9 +13,7 @@ import (
 var (
 	link = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	// sourcePath matches a file of the source tree that is named in a code span.
-	sourcePath = regexp.MustCompile("`((?:antithesis|broker|campaign|checker|cmd|compose|docs|faults|history|internal|reports|run|scenarios|sim|systems|workload)/[a-z0-9_/.-]+\\.(?:go|md|yaml))`")
-	// flagDefault matches a table row up to the default of a flag, which is a path of the user's.
-	flagDefault  = regexp.MustCompile("(?m)^\\| `--[^`]*` \\| `[^`]*`")
+	sourcePath   = regexp.MustCompile("`((?:antithesis|broker|campaign|checker|cmd|compose|docs|faults|history|internal|reports|run|scenarios|sim|systems|workload)/[a-z0-9_/.-]+\\.(?:go|md|yaml))`")
 	heading      = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	notInAnchors = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
@@ -67,7 +65,7 @@ func TestStaticLinksAndFileReferencesResolve(t *testing.T) {
 				t.Errorf("%s links to %s, but that page has no such heading", page.Path, m[1])
 			}
 		}
-		for _, m := range sourcePath.FindAllStringSubmatch(flagDefault.ReplaceAllString(text, ""), -1) {
+		for _, m := range sourcePath.FindAllStringSubmatch(text, -1) {
 			if _, err := os.Stat(filepath.Join(root, m[1])); err != nil {
 				t.Errorf("%s names the file %s, which does not exist", page.Path, m[1])
 			}

@@ -47,7 +47,7 @@ func compatCommand(cmd *cobra.Command) {
 	var required []string
 	describe := func(f *pflag.Flag) {
 		key := "flag " + path + " --" + f.Name
-		if f.Hidden {
+		if f.Hidden && f.Annotations["manual"] == nil {
 			compatFacts["hidden "+path+" --"+f.Name] = "yes"
 		}
 		compatFacts[key+" type"] = f.Value.Type()
