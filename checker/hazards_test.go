@@ -350,7 +350,7 @@ func TestAddHazards(t *testing.T) {
 	}
 }
 
-// TestGeneratedHazardsPage checks docs/reference/hazards.md against the catalog; -update rewrites it.
+// TestGeneratedHazardsPage checks docs/reference/checks.md against the catalog; -update rewrites it.
 func TestGeneratedHazardsPage(t *testing.T) {
 	page := "\n| hazard | it is tested if | it finds |\n|---|---|---|\n"
 	for _, h := range Hazards() {
@@ -360,5 +360,5 @@ func TestGeneratedHazardsPage(t *testing.T) {
 		}
 		page += "| " + name + " | " + sentence(t, h.Means) + " | " + sentence(t, h.Finds) + " |\n"
 	}
-	checkGeneratedPage(t, "../docs/reference/hazards.md", page)
+	checkGeneratedPage(t, "../docs/reference/checks.md", page)
 }

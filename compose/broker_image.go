@@ -32,7 +32,7 @@ func imageError(err error) error {
 	if errors.Is(err, ErrNoEngine) || errors.Is(err, stack.ErrNoCompose) { // these say what to do, and the image is not the cause
 		return setup.Error(setup.Target, err, "")
 	}
-	return setup.Error(setup.Target, err, "Check target.image. docs/reference/images.md says what Pestle needs of an image.")
+	return setup.Error(setup.Target, err, "Check target.image. docs/reference/systems.md says what Pestle needs of an image.")
 }
 
 // ImageRelease runs the target's image for a moment, and returns the release of the broker in it. The

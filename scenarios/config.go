@@ -43,7 +43,7 @@ func draftForConfig(file target.ConfigFile, name, path, starter string) string {
 	fmt.Fprintf(&b, "# Tests the settings of your configuration file, which each run reads anew.\n#\n")
 	fmt.Fprintf(&b, "#   pestle plan %s.yaml --seed 1       show the plan, and what Pestle overrides\n", name)
 	fmt.Fprintf(&b, "#   pestle run %s.yaml --seed 1..5     run five seeds, one after the other\n#\n", name)
-	fmt.Fprintf(&b, "# docs/guides/config-file.md explains the test.\nname: %q\n\n", name)
+	fmt.Fprintf(&b, "# docs/guides/brokers.md explains the test.\nname: %q\n\n", name)
 	fmt.Fprintf(&b, "target:\n  kind: %s\n  config: %q\n", file.Kind, path)
 	fmt.Fprintf(&b, "  nodes: %d # 1 or 3; %s\n", file.Nodes, file.WhyNodes)
 	b.WriteString("  # image: YOUR_IMAGE   # in place of the installed release; its power losses need --set compose.allow=power-loss\n\n")

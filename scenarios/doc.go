@@ -23,6 +23,47 @@
 //	{"claims":[…],"faults":[…],"phases":{…},"properties":[…],"scenario":"…",
 //	 "schema":1,"seed":…,"target":{…},"workload":{…}}
 //
+// # The episodes of a seed
+//
+// With faults: hazards, every seed has the episodes that test the hazards. For example, one kills
+// all brokers while their writes fail, one cuts their power right after a graceful restart, and one
+// keeps the leader down beyond phases.recovery. Odd seeds also kill the brokers after 4 s without a
+// publish, when the last finishes must be durable. A Compose project's brokers are redeployed all
+// at once, and in even seeds also one at a time. The last episode kills for good the consumer of a
+// shared channel that holds the most messages, and the others must take over. Even seeds pause
+// such a consumer first, if the broker has leases.
+//
+// Each further episode is the one whose combinations of parts have not occurred for the longest
+// time, counting the preceding seeds. Seeds 1 to 12 form one such sequence, 13 to 24 the next, and
+// so on. Parts that put fewer messages at risk are drawn less often. Simple episodes run first, so
+// that the simplest one gets the blame. Up to three that no hazard needs may form a chain, which
+// waits for its messages only once.
+//
+// A large backlog has 2,100 messages in two of four seeds, and 5,200 and 10,500 in the others. The
+// producers have a limited time, and stop before 256 MiB, so a slow broker gets fewer. One message
+// in 40 has between 8 KB and 1 MB. A broker may refuse those, but must deliver what it acknowledged.
+//
+// After a disk error that heals, a broker that still runs is left alone. If it serves within
+// phases.recovery, it must deliver every message. Otherwise it is restarted, which violates
+// nothing. If an episode stops a majority of another system's brokers, one that does not exit
+// within 20 s is killed with a warning, because it may be waiting for the others.
+//
+// The consumer of a channel named kept leaves after the last episode with an empty queue. It
+// returns after the large backlog or the last main fault, or once 20,000 messages or 64 MiB wait.
+//
+// Beside a list of faults, drawn episodes run after the lines without a group and before the
+// groups, on the scenario's own channels. They leave out what the seed's settings are documented
+// not to survive. Impaired disks need the slower FUSE disk, so a cluster of real processes gets
+// them in about every second seed. Setting faults with --set also removes the episodes, unless
+// --set names those too.
+//
+// # Avoided bugs
+//
+// The key avoid takes a bug's trigger out of drawn episodes, and leaves out the listed episodes,
+// fault lines, trials of a sweep and settings of side topics that have it. A power loss may get a
+// harmless model instead. Each such bug is named as an omission. If the reason of an entry of omits
+// or avoidable names bugs in parentheses, that entry replaces these rules for those bugs.
+//
 // # Adding a key
 //
 // Add a key only where no default can be right, because users then depend on its name and its
@@ -49,5 +90,5 @@
 // Add its name to scenarios/episode.go, the rules for when it can occur to episode_space.go, and
 // its faults to episode_steps.go. The seeds then combine it with all other parts. A new condition
 // is an Evidence in faults/episode.go, which run/evidence.go decides. If a hazard depends on the
-// part, add a need to episode_draw.go. Describe the part in docs/reference/episodes.md.
+// part, add a need to episode_draw.go. Describe the part in docs/guides/scenarios.md.
 package scenarios

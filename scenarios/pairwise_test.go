@@ -26,7 +26,6 @@ func missingPairs(s Scenario, first, count uint64) map[[4]string]bool {
 	return missing
 }
 
-// docs/reference/using-systems.md has these numbers of seeds.
 func TestEachRoundOfSeedsCoversAllPairsOfSettings(t *testing.T) {
 	for name, seeds := range map[string]uint64{"nats": 10, "nats-alone": 8, "kafka": 18, "kafka-alone": 17, "rabbitmq-classic": 6} {
 		s := load(t, "targets/"+name+".yaml")

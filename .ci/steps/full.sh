@@ -505,7 +505,7 @@ step_integration() {
 }
 
 # This step comes last, because it changes a file. It does so only if every cell is right.
-step defects 'the table of defects: each broken broker in each way of testing, and docs/results/defects.md'
+step defects 'the table of defects: each broken broker in each way of testing, and docs/results/track-record.md'
 step_defects() {
 	check_defects
 	check_defects -resume -write

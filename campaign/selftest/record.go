@@ -26,7 +26,7 @@ type Record struct {
 // Paths, in the source tree, of the record and of the page generated from it.
 const (
 	recordFile = "campaign/selftest/record.json"
-	ratesPage  = "docs/results/track-record.md"
+	ratesPage  = "campaign/selftest/README.md"
 )
 
 // The lines that enclose the generated part of ratesPage.

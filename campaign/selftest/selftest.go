@@ -6,7 +6,7 @@
 //	worse := selftest.Worse(results, kept)
 //
 // Package bugs lists the planted bugs. The latest results are stored in record.json and
-// published in docs/results/track-record.md.
+// published in campaign/selftest/README.md.
 package selftest
 
 import (

@@ -48,14 +48,14 @@ With --explore, it uses the exhaustive search of pestle explore instead of campa
 
 To resume an interrupted selftest, run the same command with the same --out.
 
-Exit codes: 0 the results are as good as those in docs/results/track-record.md;
+Exit codes: 0 the results are as good as those in campaign/selftest/README.md;
 1 a bug is no longer found, or a harmless change causes a false positive;
 2 the selftest itself failed; 64 usage error.`,
 		Example: `  # These need Go, a clone of Pestle as the current directory, and minutes:
   pestle selftest --quick
   pestle selftest --only ack-before-fsync,lease-forgotten --cpu 2m
   pestle selftest --only vote-forgotten --explore 1
-  pestle selftest --out runs/selftest --unit-tests --record   # hours; updates docs/results/track-record.md`,
+  pestle selftest --out runs/selftest --unit-tests --record   # hours; updates campaign/selftest/README.md`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runSelftest(cmd, f) },
 	}
@@ -65,7 +65,7 @@ Exit codes: 0 the results are as good as those in docs/results/track-record.md;
 	flags.BoolVar(&f.quick, "quick", false, "search for a small sample of the bugs, starting at the seeds that found them before")
 	flags.BoolVar(&f.ablate, "ablate", false, "also search for a small sample of the bugs with parts of the harness disabled")
 	flags.BoolVar(&f.unitTests, "unit-tests", false, "also run the broker's unit tests against each bug (about 30 s per bug)")
-	flags.BoolVar(&f.record, "record", false, "save the results in the source tree and update docs/results/track-record.md")
+	flags.BoolVar(&f.record, "record", false, "save the results in the source tree and update campaign/selftest/README.md")
 	flags.BoolVar(&f.json, "json", false, "print the results as the last line on standard output")
 	flags.DurationVar(&f.cpu, "cpu", 10*time.Minute, "CPU time budget for each bug")
 	flags.IntVar(&f.parallel, "parallel", runtime.GOMAXPROCS(0), "number of concurrent runs")

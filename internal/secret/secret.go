@@ -11,6 +11,28 @@
 //	h.Quoted("login with hunter2 failed") // login with REDACTED failed
 //
 //	secret.Hide("GET http://ann:hunter2@mq1/stats") // GET http://ann:xxxxx@mq1/stats
+//
+// # Where a run searches
+//
+// A run searches its plan, its environment, and the variables and files that target.auth names.
+// It searches a program's .env files, its settings with a usual name such as config.yaml, and the
+// files that a variable or an argument names. In a Compose project, it searches the services'
+// variables, commands, build arguments, secrets, env files and mounted files.
+//
+// A secret is recognised by its form, such as a private key or a password in a URL, or by its name,
+// such as DB_PW or --token. A doubtful name, such as GITHUB_PAT, counts only if the value looks
+// generated: one word of at least 8 characters, with a digit beside a letter or a capital after a
+// small letter. ROUTING_KEY, MAX_TOKENS=4096 and values such as true or ${NAME} are kept.
+//
+// # Where a value is hidden
+//
+// The more ordinary a value is, the more context it needs. Otherwise a password such as 1 would
+// damage every message id.
+//
+//	hunter2              everywhere, also in base64 and with the escapes of JSON, URLs and HTML
+//	swordfish            in what a program prints, also in base64
+//	sesame, 4711         as a whole word in what a program prints
+//	1, guest, the topic  after the name, flag or user that marked it, as in DB_PW=1
 package secret
 
 import "regexp"

@@ -7,6 +7,20 @@
 //	lane a   has a consumer that keeps up
 //	lane b   has a consumer that stays behind, so that a backlog is left at the end
 //	lane c   has no consumer
+//
+// During the chaos phase, each topic publishes, consumes and operates by itself, often within a
+// second of a broker's exit or return. Each stops at another time, so that later operations do not
+// erase every trace of a bug. The topics rest in quiet windows, during episodes, and when no broker
+// has gone down or come back for 15 s. The harness makes the calls, and never sends a message twice.
+//
+// During the drain, each topic must take a publish, and its replicas must catch up. The harness
+// reads each replica, and drains both consumers. In NATS, it also gives each consumer two further
+// leaders, which must remember its acknowledgements. Each step may go without progress for a
+// minute, or for twice phases.recovery if that is longer.
+//
+// A replica may have more than it needs, except for the messages of a deleted topic. Whether a
+// queue removes its finished messages is not checked. A NATS server counts as ready although a side
+// topic fails its health check; if that lasts after the faults, the topic violates each-topic.
 package sidetopic
 
 import (

@@ -3,7 +3,7 @@
 package target
 
 // kafkaModel says how Pestle's terms and operations map to Kafka.
-const kafkaModel = "Apache Kafka 3.3 or later in KRaft mode. A channel is a consumer group or a share group. [Testing Kafka](../guides/kafka.md) explains the producers, the groups and the copier.\n\n" +
+const kafkaModel = "Apache Kafka 3.3 or later in KRaft mode. A channel is a consumer group or a share group. [Kafka's clients](#kafkas-clients) explains the producers, the groups and the copier.\n\n" +
 	"- **Retention.** The checker knows the limits that `target.flags` sets with `--override=log.retention.ms=…` (or `minutes`, `hours`, `bytes`). " +
 	"A message that is gone after it passed a limit counts as expired, not as lost. The checker does not know the retention of a cluster in `target.running`.\n" +
 	"- **`reassign`** moves the replicas off its target, and then elects the preferred leaders. If every broker has a replica, only leadership moves.\n" +

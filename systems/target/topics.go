@@ -5,7 +5,7 @@ package target
 import "pestle/internal/sidetopic"
 
 // TopicMenu returns what the topics of workload.topics can draw with this target. It is empty if
-// the system lacks the capability ManyTopics. docs/reference/side-topics.md explains the values.
+// the system lacks the capability ManyTopics. docs/reference/checks.md explains the values.
 func (t Target) TopicMenu() sidetopic.Menu {
 	k, _ := Find(t.Kind) // an unknown kind has no menu
 	if t.Size() == 1 {

@@ -1,6 +1,6 @@
 # The bugs that can be planted in the broker. NAME.patch holds the change, and this
 # list describes its effect. When the broker changes, update the patch so that it
-# makes the same mistake. After editing this list, regenerate docs/results/track-record.md:
+# makes the same mistake. After editing this list, regenerate campaign/selftest/README.md:
 #   .ci/run fix
 #
 #   does:   what goes wrong, and when

@@ -148,6 +148,21 @@ func TestThePageCountsCellsWithoutAResult(t *testing.T) {
 	}
 }
 
+func TestStaticTheTableReplacesOnlyItsPartOfThePage(t *testing.T) {
+	old, err := os.ReadFile("../../../" + resultsPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := withTable("before\n"+string(old)+"after\n", "new\n")
+	keepsTheRest := strings.HasPrefix(text, "before\n# ") && strings.HasSuffix(text, "\nafter\n")
+	if err != nil || !keepsTheRest || !strings.Contains(text, tableBegins+"new\n"+tableEnds) {
+		t.Errorf("error %v, and the page:\n%s", err, text)
+	}
+	if _, err := withTable("no markers\n", "new\n"); err == nil {
+		t.Error("a page without markers is accepted")
+	}
+}
+
 func TestStaticEachRowNamesAHazard(t *testing.T) {
 	hazards := map[string]bool{}
 	for _, h := range checker.Hazards() {

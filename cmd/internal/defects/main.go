@@ -59,7 +59,7 @@ func main() {
 	flag.Uint64Var(&o.seed, "seed", 1, "the first seed of each cell")
 	flag.IntVar(&o.parallel, "parallel", 4, "the number of cells that run at once")
 	flag.BoolVar(&o.resume, "resume", false, "skip the cells that have a right result in the directory of -out")
-	flag.BoolVar(&o.write, "write", false, "write "+resultsPage+" from the results in the directory of -out")
+	flag.BoolVar(&o.write, "write", false, "write the table in "+resultsPage+" from the results in the directory of -out")
 	flag.Usage = func() {
 		fmt.Fprint(os.Stderr, usage)
 		flag.PrintDefaults()

@@ -44,7 +44,6 @@ var retiredWords = map[string]string{
 // filesWithReleasedWords lists the files that may use the words that this test bans, with
 // the reason for each.
 var filesWithReleasedWords = map[string]string{
-	"docs/reference/glossary.md":      "it explains the released names",
 	"campaign/stored/old_counters.go": "two of its sentences are keys in stored verdicts",
 }
 

@@ -88,23 +88,6 @@ func TestARefusalIsAcceptedOnlyAsAKnownMissOfBothVersions(t *testing.T) {
 	}
 }
 
-func TestResultReplacesOnlyItsRow(t *testing.T) {
-	cases := []knownCase{{Name: "a", Defect: "A.", Miss: "No check."}, {Name: "b"}, {Name: "c", Defect: "C.", Report: "url"}}
-	page := "Before.\n\n" + tableHead + "| `a` | old |\n| `b` | kept |\n\nAfter.\n"
-	pass := outcome{Status: checker.Pass, Seconds: 3}
-	got, err := withResult(page, cases, result{Name: "a", Buggy: pass, Fixed: pass})
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := "Before.\n\n" + tableHead +
-		"| `a` | Planted: A. | **Known to be wrong:** passes, 3 s. No check. | passes, 3 s |\n" +
-		"| `b` | kept |\n" +
-		"| `c` | [C.](url) | not run | not run |\n\nAfter.\n"
-	if got != want {
-		t.Errorf("got:\n%s\nwant:\n%s", got, want)
-	}
-}
-
 func TestAFixMayFailOnlyForItsLossyStore(t *testing.T) {
 	failure := func(codes ...string) outcome {
 		var violated checker.Property

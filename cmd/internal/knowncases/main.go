@@ -24,8 +24,7 @@ import (
 )
 
 const (
-	casesDir    = "cmd/internal/knowncases/testdata"
-	resultsPage = "docs/results/applications.md"
+	casesDir = "cmd/internal/knowncases/testdata"
 
 	usage = `Usage: go run ./cmd/internal/knowncases [flags] [CASE...]
 
@@ -34,7 +33,7 @@ Exit codes: 0 no case is worse than it is known to be, 1 one is, 2 an error.
 
 Examples:
   go run ./cmd/internal/knowncases -pestle ./pestle rq-blpop
-  go run ./cmd/internal/knowncases -pestle ./pestle -write
+  go run ./cmd/internal/knowncases -pestle ./pestle
 
 Flags:
 `
@@ -46,7 +45,7 @@ type options struct {
 	pestle, out string
 	seed        uint64
 	turn        uint
-	write, json bool
+	json        bool
 }
 
 func main() {
@@ -55,7 +54,6 @@ func main() {
 	flag.StringVar(&o.out, "out", "", "`directory` for the libraries, logs and runs (default: a new temporary one)")
 	flag.Uint64Var(&o.seed, "seed", 1, "the seed of each run")
 	flag.UintVar(&o.turn, "turn", 0, fmt.Sprintf("run only one share of the cases; any %d positive numbers in a row cover all", turns))
-	flag.BoolVar(&o.write, "write", false, "write the results into the table of "+resultsPage)
 	flag.BoolVar(&o.json, "json", false, "print each result as one line of JSON")
 	flag.Usage = func() {
 		fmt.Fprint(os.Stderr, usage)
@@ -97,7 +95,7 @@ func (o options) run(ctx context.Context, names []string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.Name, err)
 		}
-		if err := errors.Join(o.print(c, r), o.record(all, r)); err != nil {
+		if err := o.print(c, r); err != nil {
 			return err
 		}
 		if !c.accepts(r) {
@@ -138,19 +136,4 @@ func (o options) print(c knownCase, r result) error {
 	buggy, fixed := c.describe(r)
 	_, err := fmt.Printf("%s\n  with the defect: %s\n  with the fix:    %s\n", c.Name, buggy, fixed)
 	return err
-}
-
-func (o options) record(cases []knownCase, r result) error {
-	if !o.write {
-		return nil
-	}
-	old, err := os.ReadFile(resultsPage)
-	if err != nil {
-		return err
-	}
-	page, err := withResult(string(old), cases, r)
-	if err != nil {
-		return fmt.Errorf("%s: %w", resultsPage, err)
-	}
-	return os.WriteFile(resultsPage, []byte(page), 0o644)
 }
