@@ -7,7 +7,7 @@
 // latest release shows still works, and TestRollingUpgrade does so for a running cluster. A deliberate
 // break is one line in breaks_test.go, and has its upgrade step in the changelog.
 //
-// The recorder builds a release once, from the commit in the table of docs/upgrading.md. Only
+// The recorder builds a release once, from the commit in the table of CHANGELOG.md. Only
 // TestRollingUpgrade needs the git history. testdata/releases/NUMBER has the stored data:
 //
 //	stored.tar    run, campaign, schedule and broker directories, a pack and history.db
@@ -33,7 +33,12 @@
 // Before you record a release that stores something new, add a run to recordedRuns, or make
 // useFeatures use it.
 //
-// To add a release, give it a row in the table of docs/upgrading.md, record it as root, and empty
+// The suite only plans most scenarios for Docker and for other systems. It does not cover the replay
+// of a vm or Compose run, the flags of the chaos build, or the client protocol's kept request and
+// events. broker/internal/released opens further old data directories, and the go-nsq suite covers
+// the wire protocol.
+//
+// To add a release, give it a row in the table of CHANGELOG.md, record it as root, and empty
 // the list of breaks. The checks need Python 3.11 or later and Docker Compose.
 //
 // Code that reads what an earlier release wrote of a run or a campaign belongs in the old_*.go

@@ -9,7 +9,7 @@ import (
 )
 
 // releasesPage has the only table that maps the releases' numbers to their commits.
-const releasesPage = "docs/upgrading.md"
+const releasesPage = "CHANGELOG.md"
 
 var releaseRow = regexp.MustCompile("(?m)^\\| (\\d+\\.\\d+\\.\\d+) \\| `([0-9a-f]{7,40})` \\|.*$")
 

@@ -1,6 +1,6 @@
 // Command record adds a release to the compatibility suite. Run it in the root of a
 // clone, on an idle machine, and commit what it writes under cmd/internal/compat/testdata.
-// The argument is a number from the table in docs/upgrading.md, or a commit.
+// The argument is a number from the table in CHANGELOG.md, or a commit.
 //
 //	go run ./cmd/internal/compat/record 0.5.0
 package main
