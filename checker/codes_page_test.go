@@ -14,7 +14,7 @@ func TestGeneratedCodesPage(t *testing.T) {
 	for _, c := range Causes() {
 		fmt.Fprintf(&b, "| `%s` | `%s` | `%s` | %s | %s |\n", c.Property, c.Code, c.Fingerprint, strings.Join(c.Aliases, ", "), meaning(c))
 	}
-	b.WriteString("\n## Exposure counters\n\n| property | code | label |\n|---|---|---|\n")
+	b.WriteString("\n## Counters\n\n| property | code | label |\n|---|---|---|\n")
 	for _, c := range Counters() {
 		kind := ""
 		if strings.HasSuffix(c.Code, "-") {

@@ -18,7 +18,7 @@ type Episode struct {
 	Queue      faults.Evidence `json:"queue"`                // The state of the messages: empty, publishing, waiting, held, delayed or large.
 	Impairment string          `json:"impairment,omitempty"` // failing-writes, failing-syncs, failing-reads, slow-disk, partition, lagging-replica, reset-connections, half-open-connections, stalled-connections or cut-frames; omitted for none.
 	Blow       faults.Kind     `json:"blow"`                 // kill, stop, power-loss, pause, redeploy or none.
-	Moment     string          `json:"moment,omitempty"`     // during, restart-inside, after or in-recovery; omitted for one blow without an impairment, and without a blow.
+	Moment     string          `json:"moment,omitempty"`     // during, restart-inside, after or in-recovery; omitted for one main fault without an impairment, and without a main fault.
 	Victim     string          `json:"victim,omitempty"`     // leader, follower, one, majority, all, each or consumer; omitted for a single broker.
 	Channel    string          `json:"channel,omitempty"`    // The channel whose messages wait or are held.
 
@@ -33,9 +33,9 @@ type EpisodeDetails struct {
 	Error    string `json:"error,omitempty"`     // How writes or reads fail: short-writes, one-short-write, full-disk, all-reads or some-reads.
 	AllFiles bool   `json:"all_files,omitempty"` // Whether reads, writes or syncs fail in every file, and not only in those that hold messages.
 	Model    string `json:"model,omitempty"`     // The model of the first power loss.
-	Again    string `json:"again,omitempty"`     // When the second blow comes: when-ready, at-start, at-write, at-sync, at-read or reboot.
+	Again    string `json:"again,omitempty"`     // When the second fault comes: when-ready, at-start, at-write, at-sync, at-read or reboot.
 	Messages int    `json:"messages,omitempty"`  // The size of a large backlog, if the brokers take that many in time.
-	Idle     bool   `json:"idle,omitempty"`      // Whether the producers rest for 4 s before the blow.
+	Idle     bool   `json:"idle,omitempty"`      // Whether the producers rest for 4 s before the main fault.
 	Chained  bool   `json:"chained,omitempty"`   // Whether the next episode begins before the messages are settled.
 }
 

@@ -21,26 +21,26 @@ func listedEpisodeKeys() []form.Key {
 	choice := func(name string, choices []string, about string) form.Key {
 		return form.Key{Path: episodesKey + "[]." + name, Shape: form.Choice, Choices: without(choices, ""), About: about}
 	}
-	blow := choice("blow", asWords(blows()), "The fault that strikes the victim. With none, a disk error heals or connections break, and the brokers keep running.")
+	blow := choice("blow", asWords(blows()), "The episode's main fault. With none, a disk error heals or connections break, and the brokers keep running.")
 	blow.Required = true
-	queue := choice("queue", asWords(queueStates()), "The state of the messages at the blow. If connections break or there is no blow, the default is held.")
+	queue := choice("queue", asWords(queueStates()), "The state of the messages at the main fault. If connections break or there is no main fault, the default is held.")
 	queue.Default = string(faults.Waiting)
 	onOrOff := []string{"off", "on"}
 	return []form.Key{
 		queue,
 		{Path: episodesKey + "[].messages", Shape: form.Number, Lo: 1, Hi: maxLargeBacklog, About: "The size of a large backlog. A slow broker gets fewer. By default the seed draws it."},
-		choice("impairment", impairments(), "What hinders the brokers or breaks their clients' connections before the blow. The default is nothing."),
+		choice("impairment", impairments(), "What hinders the brokers or breaks their clients' connections before the main fault. The default is nothing."),
 		blow,
-		choice("moment", moments(), "When the blow comes. With an impairment, the default is during, or restart-inside for failing-reads. Without one, only in-recovery is allowed, which adds a second blow."),
-		choice("victim", victims(), "Who gets the blow. In a cluster, the default is all. With each, the brokers are redeployed one at a time. With consumer, one that holds messages is paused, or in the last episode killed, and the others must take over."),
+		choice("moment", moments(), "When the main fault comes. With an impairment, the default is during, or restart-inside for failing-reads. Without one, only in-recovery is allowed, which repeats the fault."),
+		choice("victim", victims(), "Who gets the main fault. In a cluster, the default is all. With each, the brokers are redeployed one at a time. With consumer, one that holds messages is paused, or in the last episode killed, and the others must take over."),
 		{Path: episodesKey + "[].channel", Shape: form.Name, About: "The channel whose messages wait or are held. The default is the channel with the fewest consumers, or with the most if the victim is consumer."},
 		{Path: episodesKey + "[].broker", Shape: form.Number, Lo: 1, Hi: maxListedBroker, About: "The number of the victim one. By default the seed draws it."},
 		choice("long", onOrOff, "Whether the partition, or else the outage, lasts beyond phases.recovery. A stall of the connections, or the outage of a single broker, lasts beyond the lease."),
 		choice("error", append(writeErrors(), readErrors()...), "How failing-writes or failing-reads fail. The defaults are short-writes and all-reads."),
 		choice("all_files", onOrOff, "Whether failing reads, writes or syncs hit every file, and not only those that hold messages."),
 		choice("model", []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal}, "The model of the episode's power losses. By default they have none."),
-		choice("again", secondBlows(), "When the second blow of in-recovery comes: at a file operation on messages, just after the start, or once the victim is ready, which is the default. With reboot, it is a power loss at the start."),
-		choice("idle", onOrOff, "Whether the producers rest for 4 s before the blow, so that the last finishes must be durable. It needs the queue empty or waiting, and no impairment."),
+		choice("again", secondBlows(), "When the second fault of in-recovery comes: at a file operation on messages, just after the start, or once the victim is ready, which is the default. With reboot, it is a power loss at the start."),
+		choice("idle", onOrOff, "Whether the producers rest for 4 s before the main fault, so that the last finishes must be durable. It needs the queue empty or waiting, and no impairment."),
 		choice("chained", onOrOff, "Whether the next episode begins before this one's messages are settled."),
 	}
 }
@@ -162,19 +162,19 @@ func (s Scenario) whyNotListed(e Episode, isLast bool) (key, why string) {
 	channels := s.most.durableChannels()
 	switch {
 	case e.onlyBreaksConnections() && e.Victim != "":
-		return "victim", "is " + e.Victim + ", but the episode has no blow; remove it"
+		return "victim", "is " + e.Victim + ", but the episode has blow: none; remove it"
 	case e.Blow == faults.Redeploy && !canRedeploy(s.Target, s.most):
 		return "blow", "is redeploy, which " + needsProject
 	case e.Blow == faults.Redeploy && !e.makesSense():
 		return "blow", "is redeploy, which takes no impairment and no moment"
 	case e.Victim == victimEach && e.Blow != faults.Redeploy:
-		return "victim", "is each, which needs the blow redeploy"
+		return "victim", "is each, which needs blow: redeploy"
 	case e.Blow == NoBlow && !e.makesSense():
 		return "blow", "is none, which needs the queue publishing or held, no moment, and failing writes, failing syncs or an impairment of the connections"
 	case e.breaksConnections() && !e.makesSense():
-		return "impairment", "is " + e.Impairment + ", which needs the queue publishing or held, the moment during, and another blow than a pause"
+		return "impairment", "is " + e.Impairment + ", which needs the queue publishing or held, the moment during, and another main fault than a pause"
 	case e.Impairment == failingReads && !e.makesSense():
-		return "impairment", "is " + e.Impairment + ", which needs messages, the moment restart-inside, and another blow than a pause"
+		return "impairment", "is " + e.Impairment + ", which needs messages, the moment restart-inside, and another main fault than a pause"
 	case !clustered(s.Target) && !slices.Contains(allowed, e.Victim):
 		return "victim", "is " + e.Victim + ", but the target has one broker; remove it"
 	case !slices.Contains(allowed, e.Victim):

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=schema.json
 # A part of hunt. Nearly all CPU time goes to the drawn topics, and hardly any
-# fault widens the bounds by which they are judged.
+# fault widens the bounds by which they are checked.
 name: hunt-lean
 about: One broker with drawn topics, and at most a restart.
 worlds: [sim]

@@ -88,7 +88,7 @@ func TestOnlyAProjectIsRedeployed(t *testing.T) {
 func TestAListedRedeployIsChecked(t *testing.T) {
 	for episode, want := range map[string]string{
 		"{blow: redeploy, victim: each, queue: held}": "<nil>",
-		"{blow: kill, victim: each}":                  "needs the blow redeploy",
+		"{blow: kill, victim: each}":                  "needs blow: redeploy",
 		"{blow: redeploy, impairment: partition}":     "takes no impairment",
 	} {
 		if _, err := planOfProject(t, "episodes: ["+episode+"]", 1); !strings.Contains(fmt.Sprint(err), want) {

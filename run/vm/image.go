@@ -145,7 +145,7 @@ func (m Image) differences(o Image) (names []string) {
 		{kernelName, m.Kernel.Hash != o.Kernel.Hash},
 		{"the kernel's parameters", m.Tuning != o.Tuning},
 		{bootName, m.Boot != o.Boot},
-		{"the noise, the working directory or the environment variables", m.Job != o.Job},
+		{"the scheduler seed, the working directory or the environment variables", m.Job != o.Job},
 	} {
 		if input.differs {
 			names = append(names, input.name)

@@ -82,7 +82,7 @@ func natsTriggers() []Trigger {
 		Bug: "nats-damaged-sequence", Reason: "No files are damaged, because NATS can then hang at its start.",
 		Faults: "file-damage",
 	}, {
-		Bug: "nats-probe-file", Reason: "No blow meets a start, and a power loss undoes all unsynced changes of directories or none, because a single NATS server stays unhealthy if its probe file remains.",
+		Bug: "nats-probe-file", Reason: "No kill or power loss meets a start, and a power loss undoes all unsynced changes of directories or none, because a single NATS server stays unhealthy if its probe file remains.",
 		Parts: []string{"in-recovery", "posix", "untorn"}, Model: "total", Trials: "* * *_test_*",
 		concerns: func(t Target) bool { return !isCluster(t) },
 	}, {
@@ -212,7 +212,7 @@ func beanstalkdTriggers() []Trigger {
 		Bug: "beanstalkd-compaction", Reason: "No kill or power loss comes at a call on the binlog, because beanstalkd loses a job if that interrupts a compaction.",
 		Trials: "kill write binlog.*,power-loss sync binlog.*",
 	}, {
-		Bug: "beanstalkd-torn-job", Reason: "No write fails, and no blow meets a slow disk or a burst of messages, because beanstalkd leaves a job of zeros if it writes a header without the body.",
+		Bug: "beanstalkd-torn-job", Reason: "No write fails, and no kill or power loss meets a slow disk or a burst of messages, because beanstalkd leaves a job of zeros if it writes a header without the body.",
 		Parts: []string{"slow-disk", "publishing", "failing-writes", "at-write"}, Faults: "disk-write-short", Trials: "* write binlog.*",
 	}, {
 		Bug: "beanstalkd-536", Reason: "No write fails, because beanstalkd then turns its binlog off and goes on acknowledging.",

@@ -28,7 +28,7 @@ phases:
 
 omits:
   - name: torn-job
-    reason: No blow meets a slow disk or a burst of messages, because a kill between a job's header and its body leaves a job of zeros in beanstalkd 1.12.
+    reason: No kill or power loss meets a slow disk or a burst of messages, because a kill between a job's header and its body leaves a job of zeros in beanstalkd 1.12.
     episodes: [slow-disk, publishing]
 
 faults: hazards
