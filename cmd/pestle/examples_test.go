@@ -99,7 +99,8 @@ func TestStaticREADMEHasTheExamplesOfTheHelpInTheirOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rest := string(readme)
+	// The help works in an empty folder, so it has the built-in scenario for the README's file.
+	rest := strings.ReplaceAll(string(readme), "orders.yaml", "hazards")
 	for line := range strings.Lines(rootCommand().Example) {
 		command, _, _ := strings.Cut(line, "#")
 		command = strings.TrimSpace(command)
