@@ -13,8 +13,9 @@ import (
 	"pestle/systems/target"
 )
 
-// bind builds a Scenario from the validated values of a scenario file.
-func bind(v form.Values, loaded Loaded) Scenario {
+// bind builds a Scenario from the validated values of a scenario file. The values no longer show
+// the mode once the lines of "faults: hazards" have replaced that word.
+func bind(v form.Values, mode faultMode, loaded Loaded) Scenario {
 	s := Scenario{
 		Name:     v.Text("name"),
 		About:    v.Text("about"),
@@ -32,7 +33,7 @@ func bind(v form.Values, loaded Loaded) Scenario {
 			TLS:        v.Text("target.tls") == "on",
 			Plant:      v.Text("target.plant"),
 		},
-		mode:       faultMode(v.Text("faults")),
+		mode:       mode,
 		nodes:      []int64{1},
 		properties: v.List("properties", defaultProperties(v)),
 		claims:     v.List("claims", nil),

@@ -40,6 +40,8 @@ func TestDefaultWorlds(t *testing.T) {
 	const stuck = "faults: [{kind: disk-stuck, target: broker, for: 1s}]\n"
 	for lines, want := range map[string][]string{
 		"":                              {WorldProcess, WorldSim, WorldDocker},
+		"faults: hazards\n":             {WorldSim, WorldProcess, WorldDocker},
+		"episodes: 2\n":                 {WorldSim, WorldProcess, WorldDocker},
 		"target: {kind: nsq}\n":         {WorldProcess, WorldDocker},
 		stuck:                           {WorldSim, WorldProcess, WorldDocker},
 		"target: {kind: nsq}\n" + stuck: {WorldProcess},

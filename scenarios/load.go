@@ -222,7 +222,7 @@ func parseWithSettings(file string, source []byte, settings []string, loaded Loa
 	if loaded.Config, err = configIn(file, v, loaded.Config); err != nil {
 		return Scenario{}, err
 	}
-	s := bind(v, loaded)
+	s := bind(v, faultMode(v.Text("faults")), loaded)
 	if s.hasHazardFaults() {
 		if s, err = withHazardFaults(s, root, loaded); err != nil {
 			return Scenario{}, err
@@ -282,9 +282,7 @@ func withHazardFaults(s Scenario, root *form.Node, loaded Loaded) (Scenario, err
 	if err != nil {
 		return s, err
 	}
-	s = bind(v, loaded)
-	s.mode = hazardFaults
-	return s, nil
+	return bind(v, hazardFaults, loaded), nil
 }
 
 // authIn returns the scenario's target.auth, or nil. A relative path starts at the directory of

@@ -174,12 +174,13 @@ func (s Scenario) checkWorld(world string) (path string, err error) {
 }
 
 // withWorlds sets Worlds to the worlds that can run the scenario. If the file lists none,
-// real processes come first, unless a fault would require root there. A world that
+// real processes come first, unless it asks for a fault that requires root there. A world that
 // wraps another is listed only if the file names it; see worlds.Inner.
 func (s Scenario) withWorlds() Scenario {
 	order := slices.DeleteFunc(worlds.Names(), func(world string) bool { return worlds.Inner(world) != world })
 	needsRoot := func(f faultLine) bool { return !faults.BySignal(faults.Kind(f.kind)) && !f.sample().FailsCall() }
-	if !slices.ContainsFunc(s.faults, needsRoot) && !s.hasEpisodes() {
+	asksForEpisodes := s.hasEpisodes() && (!s.isDefault("faults") || s.hasKey(episodesKey))
+	if !slices.ContainsFunc(s.faults, needsRoot) && !asksForEpisodes {
 		order = append([]string{WorldProcess}, slices.DeleteFunc(order, func(world string) bool { return world == WorldProcess })...)
 	}
 	if s.most.Discovery == "" && s.Target.Image == "" && !s.fromCommandLine(clientCommandKey) {
