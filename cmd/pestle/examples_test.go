@@ -99,8 +99,9 @@ func TestStaticREADMEHasTheExamplesOfTheHelpInTheirOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The help works in an empty folder, so it has the built-in scenario for the README's file.
-	rest := strings.ReplaceAll(string(readme), "orders.yaml", "hazards")
+	// The help works in an empty folder, so it has built-in scenarios for the README's file.
+	builtIn := strings.NewReplacer("orders.yaml --seed 7 --set target.nodes=1", "first-light --seed 7", "orders.yaml", "hazards")
+	rest := builtIn.Replace(string(readme))
 	for line := range strings.Lines(rootCommand().Example) {
 		command, _, _ := strings.Cut(line, "#")
 		command = strings.TrimSpace(command)
