@@ -385,7 +385,7 @@ func checkHistory(dir string, run reports.Run, plan scenarios.Plan, config check
 	default:
 		found.Invalid, run.HarnessError = invalid, invalid.Error()
 	}
-	run.Failovers, run.Episodes = failovers(run.World, tally), tally.Episodes()
+	run.Measure(tally, verdict)
 	found.Warnings = append(found.Warnings, addEvidence(dir, &run, plan, tally, verdict)...)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
 	diagnose(dir, &run, plan, verdict)

@@ -33,7 +33,11 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 	addCallFaults(run.Faults, service.CallFaults())
 	if run.HarnessError == "" {
 		run.Warnings = slices.Concat(run.Warnings, service.Warnings())
-		run.Warnings = append(run.Warnings, reports.Hazards(verdict.Hazards).Warnings(plan.Phases.Recovery)...)
+		stalls := reports.Hazards(verdict.Hazards).Warnings(plan.Phases.Recovery)
+		if len(stalls) == 0 { // those are about all producers at once
+			stalls = run.StallWarnings(plan.Phases.Recovery)
+		}
+		run.Warnings = append(run.Warnings, stalls...)
 	}
 	about := evidence.Run{Dir: dir, Origin: tally.Origin, End: tally.Origin, Restarts: map[string][]int64{}}
 	if system, err := catalog.Open(plan.Target); err == nil { // otherwise the general patterns apply

@@ -213,7 +213,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 	if run.VM != nil {
 		run.VM.Origin = extract.Tally.Origin
 	}
-	run.Failovers, run.Episodes = failovers(run.World, extract.Tally), extract.Tally.Episodes()
+	run.Measure(extract.Tally, verdict)
 	addEvidence(dir, &run, plan, extract.Tally, verdict) // pestle check prints the warnings
 	completeSubject(&run, verdict)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
@@ -222,7 +222,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 		run.Remedies = projectRemedies(dir, plan, verdict)
 	}
 	if story, ok := reports.NewStory(run, verdict, extract.Lines); ok {
-		run.Timeline = story.Timeline()
+		run.Timeline, run.What = story.Timeline(), story.What
 	}
 	run, verdict = secret.HideIn(hider, run), secret.HideIn(hider, verdict)
 	if err := writeFaults(dir, run.FaultLog); err != nil {
@@ -264,16 +264,6 @@ func extractHistory(dir string, plan scenarios.Plan, verdict checker.Verdict) (*
 
 // oneLine formats an error on one line, separating joined errors with semicolons.
 func oneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }
-
-// failovers returns the failover times after leader kills. It returns nil for a world in
-// which a kill takes effect after the time in the history, which would bias the measurement
-// in the target's favour.
-func failovers(world string, tally *reports.Tally) []reports.Failover {
-	if !worlds.Has(world, worlds.PromptKills) {
-		return nil
-	}
-	return tally.Failovers()
-}
 
 // withHarnessError prefixes a report-writing error with the run's harness error, if any.
 // The two often share a cause, such as a full disk.

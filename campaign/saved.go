@@ -44,6 +44,10 @@ func OpenSaved(dir string) (Saved, error) {
 	if s.extract, err = extractHistory(dir, plan, verdict); err != nil && untested == "" && !run.Partial && run.HarnessError == "" {
 		return Saved{}, err
 	}
+	run.Measure(s.extract.Tally, verdict)
+	if file.Figures != nil { // the stored verdict lists too few violations to count the lost messages again
+		run.Figures, run.Outages = file.Figures, file.Outages
+	}
 	run.Failovers, run.Episodes, run.Faults = file.Failovers, file.Episodes, file.FaultSummary
 	s.Warnings = addEvidence(dir, &run, plan, s.extract.Tally, verdict)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)

@@ -87,6 +87,10 @@ func completeSubject(run *reports.Run, verdict checker.Verdict) {
 	if s := run.Subject; s != nil {
 		s.AddReportedVersion(run.Environment.Target)
 		s.AddGaps(run.Gaps()...)
+		isUpgrade := func(e faults.Entry) bool { return e.Kind == faults.Upgrade && e.Effective != faults.Never }
+		if !slices.ContainsFunc(run.FaultLog, isUpgrade) {
+			s.Upgrades = nil
+		}
 		if !run.Partial && run.HarnessError == "" {
 			s.AddGaps(run.Service(verdict).UnprovenGaps()...)
 		}
@@ -176,13 +180,28 @@ func addFaultPrograms(s *subject.Subject, t scenarios.Target, planned []faults.F
 	var commands [][]string
 	for _, f := range planned {
 		commands = append(commands, f.Run, f.Heal, []string{f.Program})
-		if f.Kind != faults.Upgrade || f.Version != "" {
-			continue
-		}
-		if dir, ok := systems.Installed(t.Kind, ""); ok {
-			s.AddParts(subject.Part{Name: upgradeRelease, Digest: filepath.Base(dir), Installed: true})
+		if f.Kind == faults.Upgrade {
+			addUpgrade(s, t, f)
 		}
 	}
 	slices.SortFunc(commands, slices.Compare)
 	programs.NewScan(s, "", faultOwner, t.Auth.Files()).AddCommands(nil, slices.CompactFunc(commands, slices.Equal)...)
+}
+
+// addUpgrade adds the release that an upgrade starts.
+func addUpgrade(s *subject.Subject, t scenarios.Target, f faults.Fault) {
+	dir, installed := systems.Installed(t.Kind, f.Version)
+	switch {
+	case f.Program != "":
+		s.AddUpgrade("(" + filepath.Base(f.Program) + ")")
+	case installed:
+		s.AddUpgrade(filepath.Base(dir))
+	case f.Version != "":
+		s.AddUpgrade(f.Version)
+	case t.Program != "": // to the binary that runs the scenario
+		s.AddUpgrade(release)
+	}
+	if installed && f.Version == "" { // another machine may choose another one
+		s.AddParts(subject.Part{Name: upgradeRelease, Digest: filepath.Base(dir), Installed: true})
+	}
 }

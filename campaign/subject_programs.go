@@ -3,6 +3,7 @@ package campaign
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"pestle/campaign/internal/programs"
 	"pestle/internal/worlds"
@@ -98,6 +99,9 @@ func RefreshSubject(now *subject.Subject, plan scenarios.Plan, earlier subject.S
 	}
 	for _, p := range earlier.Parts {
 		found := slices.ContainsFunc(now.Parts, func(q subject.Part) bool { return q.Name == p.Name })
+		if plan.Target.Image != "" && strings.HasPrefix(p.Name, servicePart) { // release 0.9.0 recorded the services that it wrote
+			now.AddParts(p)
+		}
 		if !found && (p.Observed || programs.IsGroup(p)) {
 			unknown = append(unknown, p.Name)
 			now.AddParts(p)

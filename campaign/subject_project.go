@@ -8,6 +8,9 @@ import (
 	"pestle/scenarios"
 )
 
+// servicePart starts the name of the part that is the definition of a Compose service.
+const servicePart = "service "
+
 // addProject adds the services, files and images of a plan's Compose project. It returns the
 // directories that hold the scenario and that a container gets, whose files it leaves out.
 func addProject(s *subject.Subject, plan scenarios.Plan) (shared []string) {
@@ -15,8 +18,11 @@ func addProject(s *subject.Subject, plan scenarios.Plan) (shared []string) {
 	if err != nil { // a run reports why
 		s.AddUnverified("the Compose project or its images, which cannot be read here")
 	}
+	if plan.Target.Image != "" { // Pestle writes these services, from settings that a seed may draw
+		id.Services = nil
+	}
 	for name, digest := range id.Services {
-		s.AddParts(subject.Part{Name: "service " + name, Digest: digest})
+		s.AddParts(subject.Part{Name: servicePart + name, Digest: digest})
 	}
 	for name, digest := range id.Paths {
 		s.AddParts(subject.Part{Name: "files at " + name, Digest: digest})

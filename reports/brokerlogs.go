@@ -3,6 +3,7 @@ package reports
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -159,12 +160,27 @@ type logsView struct {
 // logRow is one group of log entries.
 type logRow struct {
 	Anchor, Severity, Count, When, Text, Trace string
+	Fragment                                   string // the words by which a browser finds the entry in its log
 	Sources                                    []logSource
 }
 
 type logSource struct{ Name, Path, Where string }
 
 func logAnchor(index int) string { return "log-" + strconv.Itoa(index+1) }
+
+// plainWords matches whole words that a text fragment of a URL can have as they are, apart from spaces.
+var plainWords = regexp.MustCompile(`\b[A-Za-z]+( [A-Za-z]+)+\b`)
+
+// searchWords returns the longest phrase of a log entry that has no number or name in it, so that it is
+// the same in the log of every broker.
+func searchWords(text string) (longest string) {
+	for _, phrase := range plainWords.FindAllString(text, -1) {
+		if len(phrase) > len(longest) {
+			longest = phrase
+		}
+	}
+	return longest
+}
 
 func newLogsView(logs *BrokerLogs) *logsView {
 	if logs == nil {
@@ -173,6 +189,7 @@ func newLogsView(logs *BrokerLogs) *logsView {
 	v := &logsView{Counts: describeLogCounts(logs, false), Alarming: describeLogCounts(logs, true)}
 	for i, g := range logs.Groups {
 		row := logRow{Anchor: logAnchor(i), Severity: string(g.Severity), Count: format.Number(g.Count), When: format.Clock(g.First), Text: page.Clip(format.Printable(g.Text))}
+		row.Fragment = searchWords(g.Text)
 		if g.Last != g.First {
 			row.When += " to " + format.Clock(g.Last)
 		}

@@ -86,7 +86,8 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 func failureCause(run Run, verdict checker.Verdict) string {
 	small := run.Smallest
 	if small != nil && small.Other == "" {
-		return labelled("cause", small.Story.What) + labelled("", small.Takes())
+		// The smallest run may lose another message than this one.
+		return labelled("cause", cmp.Or(run.What, small.Story.What)) + labelled("", small.Takes())
 	}
 	slug, v, ok := Subject(verdict)
 	if !ok {

@@ -30,13 +30,13 @@ type Diagnosis struct {
 
 // Explain sets the run's Diagnosis, Explanations, Calls and FileTrial. The function walk reads the run's
 // history, and is called only if the run failed or was swept. A history that cannot be read explains
-// nothing. A simulated run has no diagnosis, and has explanations only if its plan has episodes.
+// nothing. A simulated run has no diagnosis.
 func (r *Run) Explain(plan scenarios.Plan, verdict checker.Verdict, walk func(func(*history.Event) error) error) {
 	r.Calls = describeCalls(plan)
 	slug, _, failed := Subject(verdict)
 	r.FileTrial = readFileTrial(plan, failed, walk)
 	simulated := worlds.IsSimulated(r.World)
-	if !failed || simulated && len(plan.Episodes) == 0 || plan.Target.Kind == "" || check.IsProperty(slug) {
+	if !failed || plan.Target.Kind == "" || check.IsProperty(slug) {
 		return
 	}
 	seen := &runEvents{plan: plan, setup: r.Setup, mayMissSyncs: plan.MayMissSyncs(r.World)}

@@ -33,6 +33,20 @@ type NamedSuspect struct {
 	Text string `json:"text"` // such as "episode 7: a power loss, with waiting messages"
 }
 
+// Anchor returns the URL fragment of the suspect's row on the run's page.
+func (s NamedSuspect) Anchor() string { return strings.ReplaceAll(numbered(s.Suspect), " ", "-") }
+
+// Name returns a name such as "episode 7" or "fault 3".
+func (s NamedSuspect) Name() string { return numbered(s.Suspect) }
+
+// Likeliest returns the suspects that SuspectText names. x may be nil.
+func (x *Explanation) Likeliest() []NamedSuspect {
+	if x == nil {
+		return nil
+	}
+	return x.Suspects[:min(len(x.Suspects), few)]
+}
+
 // maxSuspects limits Explanation.Suspects.
 const maxSuspects = 10
 
@@ -85,10 +99,21 @@ func (f *brokerFailure) nameSuspects(x *Explanation) {
 		blow := f.fault(s.Fault)
 		text := fmt.Sprintf("fault %d: %s at %s", s.Fault, blow.name(), format.Clock(blow.from-f.origin))
 		if episode, found := f.episode(s.Episode); found {
-			text = fmt.Sprintf("episode %d: %s", s.Episode, episode.Describe())
+			text = fmt.Sprintf("episode %d: %s", s.Episode, f.asItHappened(s.Episode, episode).Describe())
 		}
 		x.Suspects = append(x.Suspects, NamedSuspect{s, page.Clip(text)})
 	}
+}
+
+// asItHappened returns an episode without the planned parts that had no effect.
+func (f *brokerFailure) asItHappened(number int, e scenarios.Episode) scenarios.Episode {
+	tookEffect := func(ref int) bool {
+		return slices.ContainsFunc(f.effective, func(x effectiveFault) bool { return x.ref == ref })
+	}
+	if e.Impairment != "" && e.Blow != scenarios.NoBlow && !slices.ContainsFunc(impairmentsOf(f.plan, number), tookEffect) {
+		e = e.WithoutImpairment()
+	}
+	return e
 }
 
 // otherCulprits returns what did the same harm in other violations, apart from the suspects.

@@ -17,11 +17,12 @@ type Extract struct {
 	// events of the first few messages and of messages named in the verdict.
 	Lines []history.Event
 
-	keptIDs  map[string]bool // IDs of the messages whose events are kept
-	messages int             // number of messages kept only because they were among the first sent
-	spare    bool            // the last entry of Lines is there only as the latest event, and the next event replaces it
-	channels []string
-	rates    []rate
+	keptIDs   map[string]bool // IDs of the messages whose events are kept
+	messages  int             // number of messages kept only because they were among the first sent
+	spare     bool            // the last entry of Lines is there only as the latest event, and the next event replaces it
+	channels  []string
+	rates     []rate
+	latencies latencies
 }
 
 // rate counts the sends and deliveries in one time bucket of the report's charts, at the
@@ -34,7 +35,8 @@ type rate struct {
 
 // NewExtract returns an empty Extract for a run with the given plan and verdict.
 func NewExtract(plan scenarios.Plan, verdict checker.Verdict) *Extract {
-	x := &Extract{Tally: NewTally(plan), keptIDs: map[string]bool{}}
+	x := &Extract{Tally: NewTally(plan), keptIDs: map[string]bool{}, latencies: latencies{}}
+	x.meter.OnMessage = x.latencies.add
 	for _, p := range verdict.Properties {
 		for _, v := range p.Violations {
 			for _, id := range messagesOf(v) {

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"pestle/faults"
-	"pestle/history"
 	"pestle/internal/format"
 	"pestle/scenarios"
 )
@@ -22,52 +21,15 @@ type Failover struct {
 	FirstAck int64 `json:"first_ack"`
 }
 
-// failovers measures a Failover for each leader kill in a history.
-type failovers struct {
-	kills   map[int]bool // numbers of the planned faults that kill the leader
-	list    []Failover
-	since   []int64        // time at which each kill in list took effect
-	waiting int            // index of the first kill that no ack has followed yet; one ack can end the wait for several kills
-	started map[send]int64 // start time of each outstanding send
-}
-
-type send struct {
-	id  string
-	try int
-}
-
-func newFailovers(plan scenarios.Plan) failovers {
-	f := failovers{kills: map[int]bool{}, started: map[send]int64{}}
+// leaderKills returns the numbers of the planned faults that kill the leader.
+func leaderKills(plan scenarios.Plan) map[int]bool {
+	kills := map[int]bool{}
 	for i, fault := range plan.Faults {
 		if fault.Kind == faults.Kill && fault.Target == faults.Leader {
-			f.kills[i+1] = true
+			kills[i+1] = true
 		}
 	}
-	return f
-}
-
-func (f *failovers) observe(e *history.Event) {
-	if len(f.kills) == 0 {
-		return
-	}
-	of := send{e.ID, e.Try}
-	switch e.Ev {
-	case history.Fault:
-		if e.Edge == history.EdgeEffective && f.kills[e.Ref] {
-			f.list, f.since = append(f.list, Failover{Fault: e.Ref, Process: e.Target, FirstAck: faults.Never}), append(f.since, e.T)
-		}
-	case history.Attempt:
-		f.started[of] = e.T
-	case history.Fail, history.Unknown:
-		delete(f.started, of)
-	case history.Ack:
-		from, known := f.started[of]
-		for known && f.waiting < len(f.list) && from > f.since[f.waiting] {
-			f.list[f.waiting].FirstAck = e.T - f.since[f.waiting]
-			f.waiting++
-		}
-		delete(f.started, of)
-	}
+	return kills
 }
 
 // FailoverWords returns a one-line summary of failover times, or "" for an empty list.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
 	"pestle/scenarios"
@@ -55,7 +56,9 @@ func TestFailovers(t *testing.T) {
 			fault(200, 4, history.EdgeEffective), send(210, history.Attempt, "b", 1), send(220, history.Fail, "b", 1),
 		}, []Failover{{1, "broker-1", 20}, {4, "broker-4", faults.Never}}},
 	} {
-		if diff := cmp.Diff(c.want, Count(clusterPlan(), c.events).Failovers()); diff != "" {
+		run := Run{World: scenarios.WorldProcess}
+		run.Measure(Count(clusterPlan(), c.events), checker.Verdict{})
+		if diff := cmp.Diff(c.want, run.Failovers); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}

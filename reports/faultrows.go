@@ -27,6 +27,7 @@ type fault struct {
 	Happened string // time at which the fault took effect, as text
 	Length   string // duration of the fault, as text
 	Late     string // delay relative to the planned time, as text
+	Outage   string // the longest wait of a producer, as text
 	Note     string // free-text note from faults.ndjson
 
 	missed           bool // the run's FaultSummary says that the fault did not take effect
@@ -91,6 +92,11 @@ func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 		for _, m := range run.Faults.Missed {
 			f := row(m.Ref, m.Kind, m.Target)
 			f.missed, f.Note = true, page.Clip(m.Detail)
+		}
+	}
+	for _, o := range run.Outages {
+		if run.shownFigures() != nil {
+			row(o.Fault, o.Kind, o.Target).Outage = page.Clip(o.Brief())
 		}
 	}
 	rows := make([]fault, len(list))

@@ -120,7 +120,8 @@ func (f *brokerFailure) hazardsOf(s Suspect) (names []string) {
 		return nil
 	}
 	for _, x := range f.faultsOf(s) {
-		if x.hitsBroker() {
+		isOutweighed := s.Kind == faults.PowerLoss && (faults.Kind(x.kind) == faults.Kill || faults.Kind(x.kind) == faults.Stop)
+		if x.hitsBroker() && !isOutweighed {
 			names = append(names, f.hazardsOfFault(&x)...)
 		}
 	}

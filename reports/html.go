@@ -14,6 +14,7 @@ import (
 	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/internal/worlds"
+	"pestle/reports/figures"
 	"pestle/reports/page"
 	"pestle/scenarios"
 	"pestle/services/report"
@@ -66,6 +67,8 @@ type view struct {
 	Warning  string       // set if the run passed but most planned faults did not take effect
 	Commands []fact       // suggested next commands
 	Tiles    []tile
+	Figures  *figures.Figures // nil if they say nothing about what was tested
+	Plots    *clientPlots     // nil without Figures
 
 	Properties    []propertyView
 	NotApplicable []propertyView   // properties that do not apply to this run
@@ -73,8 +76,11 @@ type view struct {
 	Claims        []checker.Claim
 	Hazards       HazardResults
 	Timeline      *timeline // nil when the history is empty
-	Picture       *picture  // nil when there is no violation
-	OwnPicture    *picture  // this run's steps, if Picture has those of a smaller run that was first sought in the simulator; otherwise nil
+	What          string    // this run's violation in one sentence
+	InCampaign    bool
+	Suspects      map[string]bool // the URL fragments of their rows
+	Picture       *picture        // nil when there is no violation
+	OwnPicture    *picture        // this run's steps, if Picture has those of a smaller run that was first sought in the simulator; otherwise nil
 	Groups        []group
 	Service       *report.Page // nil without an application of the user's
 	State         *stateView   // nil when the brokers were not asked
@@ -99,6 +105,7 @@ type propertyView struct {
 	Exposure               []exposed
 	Obligations, Bounds    string // empty in verdicts of older releases
 	Violations             int64
+	checked, excused       int64  // numbers of obligations
 	Anchor                 string // URL fragment of the first violation shown; empty if there is none
 }
 
@@ -135,6 +142,11 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	}
 	v.Known = run.knownView(verdict)
 	v.Blame = run.mainExplanation(verdict)
+	v.Suspects = map[string]bool{}
+	for _, s := range v.Blame.Likeliest() {
+		v.Suspects[s.Anchor()] = true
+	}
+	v.InCampaign = isInCampaign(dir)
 	v.Release = page.Clip(run.release())
 	v.Caveat = page.Clip(run.caveat(verdict))
 	if outcome == string(Passed) {
@@ -150,11 +162,17 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	}
 	if len(events) > 0 {
 		t := newTimeline(x, rows, found)
-		t.logLanes(newScale(events, x.quietWaits()...), logs)
+		s := newScale(events, x.quietWaits()...)
+		t.logLanes(s, logs)
+		if v.Figures = run.shownFigures(); v.Figures != nil {
+			v.Plots = newClientPlots(s, x, t, v.Figures)
+			t.Charts = t.Charts[1:] // the plots have the throughput
+		}
 		v.Timeline = &t
 	}
 	if story, ok := NewStory(run, verdict, events); ok {
 		v.Picture = newPicture(story, nil)
+		v.What = story.What
 	}
 	if run.Smallest != nil {
 		if run.Simulation != nil {
@@ -168,6 +186,9 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		} else {
 			v.Properties = append(v.Properties, one)
 		}
+	}
+	if IsOtherBroker(plan.Target.Kind) {
+		v.dropInapplicable()
 	}
 	if d := run.Diagnosis; d != nil {
 		v.Headline, v.Violated = page.Clip(d.Sentence), page.Clip(format.UpperFirst(run.Reason(verdict))+".")
@@ -189,6 +210,12 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		}
 	}
 	return page.Render(runPage(), v)
+}
+
+// isInCampaign reports whether a run's directory is among those of a campaign.
+func isInCampaign(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "..", "..", rundir.CampaignResultsName))
+	return err == nil
 }
 
 // fromHere makes a path below the working directory relative, so that a command with it works in
@@ -242,6 +269,7 @@ func viewProperty(p checker.Property, anchor string) propertyView {
 	}
 	if p.Obligations != nil {
 		v.Obligations, v.Bounds = page.Clip(p.Obligations.String()), page.Clip(p.Bounds.String())
+		v.checked, v.excused = p.Obligations.Checked, p.Obligations.TotalExcused()
 	}
 	for _, c := range p.Counts() {
 		// A zero is shown only where it may explain an inconclusive status.

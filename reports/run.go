@@ -9,6 +9,7 @@ import (
 	"pestle/history"
 	"pestle/internal/gap"
 	"pestle/internal/worlds"
+	"pestle/reports/figures"
 	"pestle/reports/subject"
 	"pestle/scenarios"
 	"pestle/systems/target"
@@ -55,12 +56,19 @@ type Run struct {
 	Client      *ClientProgram   // the user's client program; nil if the run had none
 	FaultLog    []faults.Entry   // entries of faults.ndjson, in any order; the source of delays and notes
 	Faults      *FaultSummary    // outcome of the planned faults; nil for a history without a plan
-	Episodes    []Episode        // see Tally.Episodes
-	Failovers   []Failover       // see Tally.Failovers
 	Moments     []history.Moment // simulator events, in order, for the messages in the failure timeline; may be empty
 	Timeline    []TimelineEvent  // steps that led to this run's violation; empty if there was none
+	What        string           // that violation in one sentence; "" if it is not known
 	Smallest    *Smallest        // minimal reproduction of the failure; nil if none is known
 	Simulation  *Simulation      // nil unless the simulator was asked about a failure with real processes
+
+	// Measure sets these fields.
+	Origin    int64            // time of the history's first event
+	Starved   bool             // a process waited for a CPU
+	Figures   *figures.Figures // nil for a run without a history
+	Outages   []figures.Outage // one for each fault after which a producer sent
+	Failovers []Failover
+	Episodes  []Episode
 
 	ServiceLogs []ServiceLog // the logs of a Compose project
 	BrokerLogs  *BrokerLogs  // warnings and errors in the brokers' logs; nil if there are none

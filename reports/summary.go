@@ -111,7 +111,7 @@ func (s *summary) render() string {
 	var sections []string
 	service := s.serviceSections()
 	for _, section := range []string{
-		s.header(), service.Table, service.FailingInputs, s.properties(), service.Steps, s.violations(), s.brokerState(), s.logs(), s.timeline(), service.Logs, s.footer(),
+		s.header(), s.figures(), service.Table, service.FailingInputs, s.properties(), service.Steps, s.violations(), s.brokerState(), s.logs(), s.timeline(), service.Logs, s.footer(),
 	} {
 		if section != "" {
 			sections = append(sections, section)

@@ -227,10 +227,20 @@ func phases(s scale, events []history.Event) (bands, quiet []band) {
 	return bands, quiet
 }
 
-// charts draws acks against attempts, sends that were not acked, and the
-// deliveries of each channel.
+// throughputChart draws acks against attempts.
+func throughputChart(s scale, x *Extract) chart {
+	attempts, acks := make([]int64, s.cells), make([]int64, s.cells)
+	for i := range x.rates {
+		r := &x.rates[i]
+		attempts[s.cell(r.t)] += r.attempts
+		acks[s.cell(r.t)] += r.acks
+	}
+	return s.chart("acks", "acks/s", acks, attempts, "attempts/s")
+}
+
+// charts draws the throughput, the sends that were not acked, and the deliveries of each channel.
 func charts(s scale, x *Extract) []chart {
-	attempts, acks, lost := make([]int64, s.cells), make([]int64, s.cells), make([]int64, s.cells)
+	lost := make([]int64, s.cells)
 	deliveries := make([][]int64, len(x.channels))
 	for i := range deliveries {
 		deliveries[i] = make([]int64, s.cells)
@@ -238,15 +248,13 @@ func charts(s scale, x *Extract) []chart {
 	for i := range x.rates {
 		r := &x.rates[i]
 		cell := s.cell(r.t)
-		attempts[cell] += r.attempts
-		acks[cell] += r.acks
 		lost[cell] += r.lost
 		for channel, n := range r.deliveries {
 			deliveries[channel][cell] += n
 		}
 	}
 	list := []chart{
-		s.chart("acks", "acks/s", acks, attempts, "attempts/s"),
+		throughputChart(s, x),
 		s.chart("unacked", "refused or unknown/s", lost, nil, ""),
 	}
 	list = append(list, x.effectCharts(s)...)

@@ -2,6 +2,8 @@ package reports
 
 import (
 	"pestle/history"
+	"pestle/internal/appnote"
+	"pestle/reports/figures"
 	"pestle/scenarios"
 	"pestle/services/report"
 	"pestle/workload"
@@ -27,10 +29,13 @@ type Tally struct {
 	Totals    Totals
 	Faults    map[string]int64 // number of faults that took effect, by kind
 	Origin    int64            // time of the first event
-	failovers failovers
+	meter     *figures.Meter
 	episodes  []Episode
 	service   *report.Tally // nil without an application of the user's
 	effective map[int]bool  // plan numbers of the faults that took effect
+
+	leaderKills map[int]bool
+	starved     bool
 
 	any  bool
 	sent ids
@@ -38,7 +43,7 @@ type Tally struct {
 
 // NewTally returns an empty Tally for a run of the plan.
 func NewTally(plan scenarios.Plan) *Tally {
-	return &Tally{Faults: map[string]int64{}, failovers: newFailovers(plan), episodes: plannedEpisodes(plan), effective: map[int]bool{}, sent: ids{}, service: report.NewTally(plan.Service())}
+	return &Tally{Faults: map[string]int64{}, meter: newMeter(plan), leaderKills: leaderKills(plan), episodes: plannedEpisodes(plan), effective: map[int]bool{}, sent: ids{}, service: report.NewTally(plan.Service())}
 }
 
 // Count returns the Tally of a whole history.
@@ -53,15 +58,12 @@ func Count(plan scenarios.Plan, events []history.Event) *Tally {
 // TookEffect reports whether the history shows an effect of the fault with this number.
 func (t *Tally) TookEffect(ref int) bool { return t.effective[ref] }
 
-// Failovers lists the kills of the leader that took effect, in order.
-func (t *Tally) Failovers() []Failover { return t.failovers.list }
-
 // Observe processes the next event of the merged history.
 func (t *Tally) Observe(e *history.Event) {
 	if !t.any {
 		t.Origin, t.any = e.T, true
 	}
-	t.failovers.observe(e)
+	t.meter.Observe(e)
 	t.observeEpisode(e)
 	t.service.Observe(e)
 	switch e.Ev {
@@ -81,6 +83,9 @@ func (t *Tally) Observe(e *history.Event) {
 		t.Totals.Finishes++
 	case history.Requeue:
 		t.Totals.Requeues++
+	case history.Note:
+		_, instanceStarved := e.AppNote().(appnote.Starved)
+		t.starved = t.starved || instanceStarved || e.What == history.NoteStarved
 	case history.Fault:
 		if e.Edge == history.EdgeEffective {
 			t.Faults[e.What]++

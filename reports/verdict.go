@@ -9,6 +9,7 @@ import (
 	"pestle/internal/document"
 	"pestle/internal/gap"
 	"pestle/internal/rundir"
+	"pestle/reports/figures"
 	"pestle/reports/page"
 	"pestle/reports/subject"
 	"pestle/scenarios"
@@ -57,6 +58,9 @@ type VerdictFile struct {
 	KnownBugs []KnownBug           `json:"known_bugs,omitempty"` // the violations that match a known bug
 
 	Explanations []Explanation `json:"explanations,omitempty"` // an explanation for each kind of harm, that of the main violation first
+
+	Figures *figures.Figures `json:"figures,omitempty"` // what the clients went through; missing in the files of earlier releases
+	Outages []figures.Outage `json:"outages,omitempty"` // for each fault, the wait of the producer that waited longest
 
 	Totals       Totals                `json:"totals"`
 	Faults       map[string]int64      `json:"faults"`                  // number of faults that took effect, by kind
@@ -117,6 +121,8 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Totals:       tally.Totals,
 		Faults:       tally.Faults,
 		FaultSummary: run.Faults,
+		Figures:      run.Figures,
+		Outages:      run.Outages,
 		Failovers:    run.Failovers,
 		Episodes:     run.Episodes,
 		Properties:   make([]checker.Property, len(verdict.Properties)),

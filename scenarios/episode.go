@@ -187,7 +187,10 @@ func (e Episode) Describe() string {
 	if e.Details.Idle {
 		phrase += " after an idle time"
 	}
-	if e.Moment == inRecovery {
+	switch {
+	case e.Moment == inRecovery && e.Details.Again == againReboot && e.Blow != faults.PowerLoss:
+		phrase += " and a power loss during the recovery"
+	case e.Moment == inRecovery:
 		phrase += ", repeated during the recovery"
 	}
 	switch e.Queue {
@@ -199,6 +202,15 @@ func (e Episode) Describe() string {
 		return phrase + ", with a large backlog"
 	}
 	return phrase + ", with " + string(e.Queue) + " messages"
+}
+
+// WithoutImpairment returns the episode that remains if the impairment has no effect.
+func (e Episode) WithoutImpairment() Episode {
+	e.Impairment = ""
+	if e.Moment != inRecovery {
+		e.Moment = ""
+	}
+	return e
 }
 
 // validateEpisodes checks the episodes of a plan, and the faults' references to them.

@@ -41,8 +41,8 @@ CREATE TABLE run (
 	at         INTEGER NOT NULL,  -- time of the run in Unix seconds; 0 if unknown
 	version    TEXT NOT NULL,     -- version of the system under test
 	not_passed TEXT NOT NULL,     -- JSON object with the status of each property that did not pass
-	recovery   INTEGER NOT NULL,  -- slowest recovery after a fault, in ns; 0 if not measured
-	latency    INTEGER NOT NULL,  -- p99 send latency during faults, in ns; 0 if not measured
+	recovery   INTEGER NOT NULL,  -- only earlier releases read this column and the next; see the table figures
+	latency    INTEGER NOT NULL,
 	PRIMARY KEY (campaign, scenario, seed)
 ) WITHOUT ROWID;
 CREATE TABLE finding (
@@ -73,6 +73,19 @@ CREATE TABLE IF NOT EXISTS tested ( -- the columns are those of the type tested
 	recipe   TEXT NOT NULL,
 	faults   TEXT NOT NULL,
 	PRIMARY KEY (campaign, scenario)
+) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS subject (
+	campaign INTEGER NOT NULL REFERENCES campaign,
+	scenario TEXT NOT NULL,
+	json     TEXT NOT NULL, -- as in campaign.json; null if it was not recorded
+	PRIMARY KEY (campaign, scenario)
+) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS figures (
+	campaign INTEGER NOT NULL REFERENCES campaign,
+	scenario TEXT NOT NULL,
+	seed     INTEGER NOT NULL,
+	json     TEXT NOT NULL, -- as in verdict.json; null if they were not recorded
+	PRIMARY KEY (campaign, scenario, seed)
 ) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS decision (
 	id   INTEGER PRIMARY KEY,
@@ -190,7 +203,7 @@ func (a *Archive) importDir(dir string) (bool, error) {
 		}
 		stamp := stampOf(info)
 		known := 0
-		if err := a.db.QueryRow("SELECT count(*) FROM campaign JOIN origin ON origin.campaign = id JOIN tested ON tested.campaign = id WHERE dir = ? AND stamp = ?", filepath.Base(dir), stamp).Scan(&known); err != nil {
+		if err := a.db.QueryRow("SELECT count(*) FROM campaign JOIN origin ON origin.campaign = id JOIN tested ON tested.campaign = id JOIN subject ON subject.campaign = id WHERE dir = ? AND stamp = ?", filepath.Base(dir), stamp).Scan(&known); err != nil {
 			return false, err
 		}
 		if known > 0 {

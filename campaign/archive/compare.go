@@ -20,6 +20,8 @@ type Change struct {
 	A        Part        `json:"a"`
 	B        Part        `json:"b"`
 	Findings []Different `json:"findings"` // distinct failures seen in either campaign
+
+	Differences []Setting `json:"differences"` // the releases, settings and programs in which the campaigns differ
 }
 
 // Different compares how often one failure occurred in two campaigns, A and B.
@@ -31,6 +33,8 @@ type Different struct {
 	A           rate.Rate `json:"a"`
 	B           rate.Rate `json:"b"`
 	Word        string    `json:"word"` // B relative to A: "more", "less", or "same" if not statistically significant
+
+	Seeds int64 `json:"seeds,omitempty"` // if the word is "same", the conclusive runs that each campaign needs to tell these rates apart; missing if 10,000 would not
 }
 
 // campaignIn returns the ID of the campaign in dir. If the directory is gone, it returns
@@ -87,6 +91,9 @@ func (a *Archive) Compare(first, second string) ([]Change, error) {
 		}
 		c := difference(one, other)
 		c.Scenario, c.World = l.Scenario, l.World
+		if c.Differences, err = a.differences(ids, [2]Line{l, sides[1][i]}, [2]Part{c.A, c.B}); err != nil {
+			return nil, err
+		}
 		for j := range c.Findings {
 			f := &c.Findings[j]
 			cause, err := a.cause(f.Fingerprint)
@@ -120,6 +127,7 @@ func difference(one, other []run) Change {
 				}
 			}
 		}
+		p.setFigures(runs)
 		return judged, met, order
 	}
 	n, a, names := count(one, &c.A)
@@ -130,14 +138,40 @@ func difference(one, other []run) Change {
 		}
 	}
 	for _, name := range names {
-		d := Different{Fingerprint: name, A: rate.Of(a[name], n), B: rate.Of(b[name], m), Word: "same"}
-		switch {
-		case d.B.Low > d.A.High:
-			d.Word = "more"
-		case d.B.High < d.A.Low:
-			d.Word = "less"
+		d := Different{Fingerprint: name, A: rate.Of(a[name], n), B: rate.Of(b[name], m)}
+		if d.Word = compareRates(d.A, d.B); d.Word == "same" {
+			d.Seeds = seedsToDecide(d.A, d.B)
 		}
 		c.Findings = append(c.Findings, d)
 	}
 	return c
+}
+
+// compareRates returns Different.Word.
+func compareRates(a, b rate.Rate) string {
+	switch {
+	case b.Low > a.High:
+		return "more"
+	case b.High < a.Low:
+		return "less"
+	}
+	return "same"
+}
+
+// mostSeeds is the largest campaign that a comparison suggests.
+const mostSeeds = 10_000
+
+// seedsToDecide returns the number of runs on each side with which two rates would differ significantly, if
+// they stayed as they are. It returns 0 if mostSeeds would not do, or if a side has no run.
+func seedsToDecide(a, b rate.Rate) int64 {
+	if a.N == 0 || b.N == 0 {
+		return 0
+	}
+	at := func(r rate.Rate, n int64) rate.Rate { return rate.Of((r.K*n+r.N/2)/r.N, n) }
+	for n := min(a.N, b.N) + 1; n <= mostSeeds; n++ {
+		if compareRates(at(a, n), at(b, n)) != "same" {
+			return n
+		}
+	}
+	return 0
 }

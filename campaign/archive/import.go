@@ -105,7 +105,7 @@ func readRun(dir string) (importedDir, error) {
 	}
 	r := result.Record{
 		Scenario: v.Scenario, Seed: v.Seed, Outcome: v.Status, PlanHash: v.PlanHash, Version: v.Environment.Target,
-		NotPassed: map[string]checker.Status{},
+		NotPassed: map[string]checker.Status{}, Figures: v.Figures,
 	}
 	if at, err := time.Parse(time.RFC3339, v.Started); err == nil {
 		r.At = at.Unix()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"database/sql"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"pestle/internal/rate"
 	"pestle/internal/worlds"
 	"pestle/reports"
+	"pestle/reports/figures"
 )
 
 // State says whether a distinct failure is new, ongoing, rare or resolved, given the runs
@@ -51,8 +53,10 @@ type Part struct {
 	Version  string `json:"version"` // version of the system under test; "" for Pestle's own broker
 	Runs     int64  `json:"runs"`
 	Failed   int64  `json:"failed"`
-	Recovery int64  `json:"recovery"` // slowest recovery after faults, in ns; 0 if not measured
+	Recovery int64  `json:"recovery"` // longest counted outage, in ns; 0 if not measured
 	Latency  int64  `json:"latency"`  // highest p99 latency under faults, in ns; 0 if not measured
+
+	Figures *figures.Figures `json:"figures,omitempty"` // what the clients went through; missing for runs of earlier releases
 
 	Undecided int64 `json:"undecided"` // runs that were inconclusive or had a harness error
 
@@ -93,9 +97,8 @@ type run struct {
 	inputs    string
 	tested    tested
 	outcome   reports.Outcome
-	recovery  int64
-	latency   int64
-	findings  []string // fingerprints of the run's findings
+	figures   *figures.Figures // nil for a run of an earlier release
+	findings  []string         // fingerprints of the run's findings
 	simulated bool
 	shrunk    bool
 	repeat    bool // the run duplicates an earlier one; see markRepeats
@@ -148,6 +151,7 @@ func trackFindings(runs []run, causes map[string]checker.Cause) (parts []Part, f
 			findings[at].Last = r.part.Dir
 		}
 	}
+	addFigures(parts, runs)
 	list := rounds(runs)
 	for i := range findings {
 		findings[i].classify(list)
@@ -214,7 +218,7 @@ func (f *Finding) classify(list []*round) {
 // add returns p with the run added to its totals.
 func (p Part) add(r run) Part {
 	p.Dir, p.Pestle, p.Version = r.part.Dir, r.part.Pestle, r.part.Version
-	p.Recovery, p.Latency, p.At = max(p.Recovery, r.recovery), max(p.Latency, r.latency), max(p.At, r.part.At)
+	p.At = max(p.At, r.part.At)
 	p.Subject = r.tested.subject
 	p.Runs++
 	switch r.outcome {
@@ -284,7 +288,8 @@ func (a *Archive) Lines() ([]Line, error) {
 // result to that campaign.
 func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 	rows, err := a.db.Query(`SELECT campaign, coalesce((SELECT whole FROM origin WHERE origin.campaign = run.campaign), ''), build, seed,
-			dir, pestle, version, build || plan, outcome, at, recovery, latency, not_passed,
+			dir, pestle, version, build || plan, outcome, at, not_passed,
+			coalesce((SELECT json FROM figures WHERE figures.campaign = run.campaign AND figures.scenario = run.scenario AND figures.seed = run.seed), 'null'),
 			coalesce(subject, ''), coalesce(recipe, ''), coalesce(faults, ''),
 			(SELECT coalesce(group_concat(fingerprint), '') FROM met WHERE met.campaign = run.campaign AND met.scenario = run.scenario AND met.seed = run.seed)
 		FROM run LEFT JOIN tested USING (campaign, scenario) JOIN campaign ON campaign.id = run.campaign
@@ -297,17 +302,17 @@ func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 	}
 	type row struct {
 		run
-		statuses, met string
+		statuses, measured, met string
 	}
 	list, err := scanAll(rows, func(r *row) []any {
-		return []any{&r.campaign, &r.whole, &r.build, &r.seed, &r.part.Dir, &r.part.Pestle, &r.part.Version, &r.inputs, &r.outcome, &r.part.At, &r.recovery, &r.latency, &r.statuses,
+		return []any{&r.campaign, &r.whole, &r.build, &r.seed, &r.part.Dir, &r.part.Pestle, &r.part.Version, &r.inputs, &r.outcome, &r.part.At, &r.statuses, &r.measured,
 			&r.tested.subject, &r.tested.recipe, &r.tested.faults, &r.met}
 	})
 	var runs []run
 	for _, r := range list {
 		r.run.findings = currentFingerprints(r.met)
 		r.simulated, r.shrunk = worlds.IsSimulated(l.World), strings.HasSuffix(r.inputs, shrunkSuffix)
-		if err := json.Unmarshal([]byte(r.statuses), &r.notPassed); err != nil {
+		if err := errors.Join(json.Unmarshal([]byte(r.statuses), &r.notPassed), json.Unmarshal([]byte(r.measured), &r.figures)); err != nil {
 			return nil, fmt.Errorf("read a run of %s from the campaign history: %w", r.part.Dir, err)
 		}
 		runs = append(runs, r.run)

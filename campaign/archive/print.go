@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strings"
+	"text/tabwriter"
 	"time"
 
 	"pestle/internal/format"
@@ -99,33 +101,48 @@ func Differences(w io.Writer, first, second string, changes []Change) error {
 	var b strings.Builder
 	for _, c := range changes {
 		fmt.Fprintf(&b, "%s in %s\n", format.Printable(c.Scenario), c.World)
-		row := func(what, a, b2 string) { fmt.Fprintf(&b, "  %-18s  %-24s  %s\n", what, a, b2) }
-		row("", format.Printable(first), format.Printable(second))
-		if c.A.Subject != c.B.Subject {
-			row("tested", format.Printable(c.A.Subject), format.Printable(c.B.Subject))
+		table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+		for _, row := range append([]Setting{{"", first, second}}, c.rows()...) {
+			fmt.Fprintf(table, "  %s\t%s\t%s\n", format.Printable(row.Name), format.Printable(row.A), format.Printable(row.B))
 		}
-		row("runs", format.Number(c.A.Runs), format.Number(c.B.Runs))
-		row("failed", format.Number(c.A.Failed), format.Number(c.B.Failed))
-		if c.A.Undecided+c.B.Undecided > 0 {
-			row("undecided", format.Number(c.A.Undecided), format.Number(c.B.Undecided))
-		}
-		row("slowest recovery", span(c.A.Recovery), span(c.B.Recovery))
-		row("p99 during faults", span(c.A.Latency), span(c.B.Latency))
+		_ = table.Flush() // a strings.Builder cannot fail
 		for _, f := range c.Findings {
-			row(f.Fingerprint, fmt.Sprintf("%d of %d", f.A.K, f.A.N), fmt.Sprintf("%d of %d, %s", f.B.K, f.B.N, map[string]string{
-				"more": "significantly more", "less": "significantly fewer", "same": "no significant difference",
-			}[f.Word]))
-			fmt.Fprintf(&b, "    %s: %s\n", f.Property, format.Printable(f.Cause))
+			fmt.Fprintf(&b, "  %s is %s: %s\n", f.Fingerprint, f.Property, format.Printable(f.Cause))
 		}
 	}
 	return printed(w, b.String())
 }
 
-func span(ns int64) string {
-	if ns == 0 {
-		return "not measured"
+// rows returns the table of a comparison: what differs, how the runs ended, and at what cost.
+func (c Change) rows() []Setting {
+	rows := slices.Clone(c.Differences)
+	if len(rows) == 0 {
+		rows = []Setting{{"differences", "none recorded", "none recorded"}}
 	}
-	return format.Span(ns)
+	rows = append(rows, Setting{"runs", format.Number(c.A.Runs), format.Number(c.B.Runs)}, Setting{"failed", format.Number(c.A.Failed), format.Number(c.B.Failed)})
+	if c.A.Undecided+c.B.Undecided > 0 {
+		rows = append(rows, Setting{"undecided", format.Number(c.A.Undecided), format.Number(c.B.Undecided)})
+	}
+	a, b := figureRows(c.A.Figures), figureRows(c.B.Figures)
+	for i := range a {
+		rows = append(rows, Setting{a[i].Name, a[i].Value, b[i].Value})
+	}
+	for _, f := range c.Findings {
+		rows = append(rows, Setting{f.Fingerprint, fmt.Sprintf("%d of %d", f.A.K, f.A.N), fmt.Sprintf("%d of %d, %s", f.B.K, f.B.N, f.conclusion())})
+	}
+	return rows
+}
+
+func (d Different) conclusion() string {
+	switch {
+	case d.Word == "more":
+		return "significantly more"
+	case d.Word == "less":
+		return "significantly fewer"
+	case d.Seeds > 0:
+		return fmt.Sprintf("undecided; at these rates, %s of each would decide", format.Counted(d.Seeds, "seed"))
+	}
+	return "no significant difference"
 }
 
 func printed(w io.Writer, text string) error {

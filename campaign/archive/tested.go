@@ -14,6 +14,7 @@ import (
 
 // tested is what a campaign tested with one scenario. Unknown fields are empty.
 type tested struct {
+	whole   *subject.Subject // nil if it is unknown; set only during an import
 	subject string
 	recipe  string // changes with the scenario's file, and with the faults that were replaced
 	faults  string // the kinds of fault that took effect, alone and on each role, each followed by a comma
@@ -23,7 +24,7 @@ type tested struct {
 const noFaults = ","
 
 func newTested(scenario, fileHash string, s *subject.Subject, records []result.Record) tested {
-	t := tested{recipe: fileHash}
+	t := tested{whole: s, recipe: fileHash}
 	if s != nil {
 		t.subject, t.recipe = s.String(), fileHash+strings.Join(s.Replaced(), ",")
 	}
@@ -53,8 +54,11 @@ func (t importedDir) writeTested(tx *sql.Tx, campaign int64) error {
 		if _, err := tx.Exec("INSERT OR REPLACE INTO tested VALUES (?, ?, ?, ?, ?)", campaign, scenario, s.subject, s.recipe, s.faults); err != nil {
 			return err
 		}
+		if err := insertJSON(tx, "INSERT OR REPLACE INTO subject VALUES (?, ?, ?)", s.whole, campaign, scenario); err != nil {
+			return err
+		}
 	}
-	return nil
+	return t.writeFigures(tx, campaign)
 }
 
 // faults returns the faults that took effect in the round, and whether they are known.

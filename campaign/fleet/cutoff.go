@@ -65,9 +65,7 @@ func recordOfCutOff(checked campaign.Result) result.Record {
 	if checked.Outcome != reports.Failed {
 		return r
 	}
-	var metrics runMetrics
-	_ = metrics.observeSaved(checked.Dir) // the checker has just read the same files
-	r = recordOfReal(checked, &metrics)
+	r = recordOfReal(checked)
 	r.PlanHash = checked.Run.PlanHash
 	for _, p := range checked.Verdict.Properties {
 		if p.Status == checker.Pass {

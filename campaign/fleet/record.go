@@ -11,8 +11,6 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/history/random"
-	"pestle/history/stream"
-	"pestle/internal/appnote"
 	"pestle/internal/gap"
 	"pestle/reports"
 	"pestle/reports/subject"
@@ -31,13 +29,9 @@ func repeated(seed uint64) bool { return random.Mix(seed)%100 < repeatPercent }
 // simulate runs a plan in memory and checks its history. If ctx ends it early, it returns an error,
 // unless the run has a violation by then: that run is completed, so that it can be repeated.
 func simulate(ctx context.Context, plan scenarios.Plan) (result.Record, error) {
-	var w runMetrics
 	tally := reports.NewTally(plan)
 	first, check, err := campaign.Simulate(ctx, sim.Options{Plan: plan, DiscardHistories: true, Sink: func(e *history.Event) error {
-		w.observe(*e)
-		if e.Ev == history.Note || e.Ev == history.Fault { // only the episodes are needed
-			tally.Observe(e)
-		}
+		tally.Observe(e)
 		return nil
 	}})
 	switch {
@@ -47,16 +41,17 @@ func simulate(ctx context.Context, plan scenarios.Plan) (result.Record, error) {
 	default:
 		return result.Record{}, fmt.Errorf("interrupted: %w", err)
 	}
-	run := reports.Run{World: scenarios.WorldSim, FaultLog: first.Faults, Episodes: tally.Episodes(), Faults: reports.NewFaultSummary(plan.Faults, first.Faults, check.ContradictedFaults())}
+	run := reports.Run{World: scenarios.WorldSim, FaultLog: first.Faults, Faults: reports.NewFaultSummary(plan.Faults, first.Faults, check.ContradictedFaults())}
 	if err != nil {
 		run.HarnessError = err.Error()
 	}
 	verdict := check.Verdict()
+	run.Measure(tally, verdict)
 	run.Explain(plan, verdict, func(observe func(*history.Event) error) error {
 		_, err := sim.Run(sim.Options{Plan: plan, DiscardHistories: true, Sink: observe})
 		return err
 	})
-	r := newRecord(verdict, run, &w)
+	r := newRecord(verdict, run)
 	r.TraceHash, r.Events, r.Elapsed = traceText(first.TraceHash), first.Events, first.Elapsed
 	for _, p := range first.Points {
 		if p.Times > 0 {
@@ -114,11 +109,12 @@ func firstDifference(plan scenarios.Plan) string {
 }
 
 // newRecord builds a run's record from its verdict and measurements.
-func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record {
+func newRecord(v checker.Verdict, run reports.Run) result.Record {
 	r := result.Record{
 		Outcome: run.Outcome(v), Judged: true, Error: run.HarnessError,
-		Recovery: w.recovery, Acks: w.acks, Latency: w.latency(), ModelChecks: result.ModelChecksOf(v), Hazards: v.Hazards,
+		ModelChecks: result.ModelChecksOf(v), Hazards: v.Hazards,
 	}
+	r.SetFigures(run.Figures)
 	if r.Outcome == reports.Inconclusive {
 		r.Missing = missing(v, run)
 		for _, g := range gap.Of(v.Gaps, gap.NoBacklog) {
@@ -136,7 +132,7 @@ func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record 
 	for _, s := range shrink.Symptoms(v) {
 		for _, first := range firstInEachClass(v, s) {
 			r.Violations = append(r.Violations, result.Violation{
-				Property: s.Property, Cause: first.Identify(s.Property).Text, Code: first.Code, At: first.T - w.origin, Detail: first.Detail,
+				Property: s.Property, Cause: first.Identify(s.Property).Text, Code: first.Code, At: first.T - run.Origin, Detail: first.Detail,
 				Bug: run.KnownBugOf(s.Property, first.Code), FaultClass: first.FaultClass, Effect: first.Effect,
 				Explanation: run.ExplanationOf(s.Property, first.Code),
 			})
@@ -156,11 +152,11 @@ func newRecord(v checker.Verdict, run reports.Run, w *runMetrics) result.Record 
 }
 
 // recordOfReal builds the record of a run of real processes.
-func recordOfReal(carried campaign.Result, w *runMetrics) result.Record {
-	r := newRecord(carried.Verdict, carried.Run, w)
+func recordOfReal(carried campaign.Result) result.Record {
+	r := newRecord(carried.Verdict, carried.Run)
 	r.Elapsed, r.Version = carried.Run.Elapsed, carried.Run.Environment.Target
 	r.TooSlow = r.Outcome == reports.Inconclusive && gap.IsAboutLoad(carried.Run.Reason(carried.Verdict))
-	r.Overloaded = r.TooSlow || r.Outcome == reports.Inconclusive && w.starved
+	r.Overloaded = r.TooSlow || r.Outcome == reports.Inconclusive && carried.Run.Starved
 	// A busy machine causes the other gaps of the run, so the record names only that reason.
 	busy := slices.IndexFunc(carried.Run.Skipped, isBusyMachine)
 	if busy >= 0 {
@@ -200,108 +196,6 @@ func missing(v checker.Verdict, run reports.Run) []string {
 		list = []string{run.Reason(v)}
 	}
 	return list
-}
-
-// runMetrics measures values in a history that the checker does not report: the start time,
-// the recovery time after faults, and the latency of sends that overlapped a fault.
-type runMetrics struct {
-	any      bool
-	origin   int64        // time of the first event
-	active   map[int]bool // currently active faults, by fault number
-	waiting  bool         // true from the end of the last active fault until the next ack
-	kind     string
-	since    int64
-	recovery *result.Slowest
-	starved  bool // a process waited for a CPU
-
-	acks int64
-	open map[string]pendingSend // sends awaiting a response, by message ID
-	took []int64                // latencies of acked sends that overlapped a fault, in ns
-}
-
-// pendingSend is a send attempt that is waiting for its response.
-type pendingSend struct {
-	at    int64
-	fault bool // whether the attempt overlapped a fault
-}
-
-func (w *runMetrics) observe(e history.Event) {
-	if !w.any {
-		w.any, w.origin = true, e.T
-	}
-	switch e.Ev {
-	case history.Note:
-		_, instanceStarved := e.AppNote().(appnote.Starved)
-		w.starved = w.starved || instanceStarved || e.What == history.NoteStarved
-	case history.Fault:
-		if e.Edge == history.EdgeEffective {
-			// A fault on several links has one start event per link but only one end event,
-			// so track a set instead of a count.
-			if w.active == nil {
-				w.active = map[int]bool{}
-			}
-			w.active[e.Ref] = true
-			w.waiting = false
-			for id, s := range w.open {
-				s.fault = true
-				w.open[id] = s
-			}
-			return
-		}
-		delete(w.active, e.Ref)
-		w.waiting, w.kind, w.since = len(w.active) == 0, e.What, e.T
-	case history.Phase:
-		if e.What == history.PhaseDrain {
-			w.waiting = false // producers stop in the drain phase, so no ack will follow
-		}
-	case history.Attempt:
-		if w.open == nil {
-			w.open = map[string]pendingSend{}
-		}
-		w.open[e.ID] = pendingSend{at: e.T, fault: len(w.active) > 0}
-		w.extendRecovery(e.T)
-	case history.Fail:
-		w.extendRecovery(e.T)
-		delete(w.open, e.ID)
-	case history.Ack:
-		w.acks++
-		if s, ok := w.open[e.ID]; ok && s.fault {
-			w.took = append(w.took, e.T-s.at)
-		}
-		delete(w.open, e.ID)
-		w.extendRecovery(e.T)
-		w.waiting = false
-	}
-}
-
-// extendRecovery records that a recovery in progress has lasted until a send's event. Waiting for
-// the ack would miss the slowest recoveries, which the next fault or the drain cuts short.
-func (w *runMetrics) extendRecovery(at int64) {
-	if took := at - w.since; w.waiting && (w.recovery == nil || took > w.recovery.Took) {
-		w.recovery = &result.Slowest{Kind: w.kind, Took: took}
-	}
-}
-
-// latency returns the 99th percentile latency of the sends that overlapped a fault, or 0 if
-// there were none.
-func (w *runMetrics) latency() int64 {
-	if len(w.took) == 0 {
-		return 0
-	}
-	slices.Sort(w.took)
-	return w.took[(len(w.took)*99+99)/100-1]
-}
-
-// observeSaved observes every event of the history saved in dir.
-func (w *runMetrics) observeSaved(dir string) error {
-	events, err := stream.ReadDir(dir)
-	if err != nil {
-		return err
-	}
-	for _, e := range events {
-		w.observe(e)
-	}
-	return nil
 }
 
 // firstInEachClass returns a symptom's violation, and one with its cause for each other class of faults.

@@ -9,7 +9,6 @@ import (
 	"pestle/campaign/result"
 	"pestle/checker"
 	"pestle/faults"
-	"pestle/history"
 	"pestle/reports"
 	"pestle/scenarios"
 	"pestle/sim"
@@ -78,7 +77,7 @@ func TestRecordHoldsTheVerdict(t *testing.T) {
 	happened := []faults.Entry{
 		{Ref: 1, Effective: faults.Never, Reason: faults.ReasonNoEffect}, {Ref: 2, Effective: 5}, {Ref: 3, Effective: faults.Never, Reason: faults.ReasonNoEffect},
 	}
-	got := newRecord(verdict, reports.Run{Faults: reports.NewFaultSummary(planned, happened, nil)}, &runMetrics{})
+	got := newRecord(verdict, reports.Run{Faults: reports.NewFaultSummary(planned, happened, nil)})
 	want := result.Record{
 		Outcome: reports.Inconclusive, Judged: true, MissedFaults: map[faults.Reason]int64{faults.ReasonNoEffect: 2},
 		Missing: []string{"the warm-up never ended", "no-data-loss: drain not proven; seen too little", "claim gave-up was not reached"},
@@ -95,7 +94,7 @@ func TestRecordHoldsTheVerdict(t *testing.T) {
 	verdict.Status, verdict.Reason = checker.Fail, ""
 	verdict.Properties[3].Required = true
 	verdict.Properties[3].Violations = []checker.Violation{{Cause: "late", T: 70, Detail: "a"}, {Cause: "late", T: 80}, {Cause: "stuck", T: 75, Detail: "b"}}
-	got = newRecord(verdict, reports.Run{}, &runMetrics{origin: 50})
+	got = newRecord(verdict, reports.Run{Origin: 50})
 	violations := []result.Violation{
 		{Property: "consumer-progress", Cause: "late", At: 20, Detail: "a"},
 		{Property: "consumer-progress", Cause: "stuck", At: 25, Detail: "b"},
@@ -104,79 +103,8 @@ func TestRecordHoldsTheVerdict(t *testing.T) {
 		t.Errorf("failed: outcome %s\n%s", got.Outcome, diff)
 	}
 
-	got = newRecord(verdict, reports.Run{HarnessError: "no disk"}, &runMetrics{})
+	got = newRecord(verdict, reports.Run{HarnessError: "no disk"})
 	if got.Outcome != reports.Failed || got.Error != "no disk" {
 		t.Errorf("a violation, then a broken harness: %+v", got)
-	}
-}
-
-// Latency under faults is the 99th percentile of only those sends that overlapped a fault.
-func TestLatencyUnderFaults(t *testing.T) {
-	var w runMetrics
-	at := func(t int64, kind history.Kind, id string) { w.observe(history.Event{T: t, Ev: kind, ID: id}) }
-	fault := func(t int64, edge string) {
-		w.observe(history.Event{T: t, Ev: history.Fault, What: "pause", Edge: edge})
-	}
-	at(0, history.Attempt, "quiet")
-	at(900, history.Ack, "quiet")
-	at(950, history.Attempt, "met")
-	at(960, history.Attempt, "refused")
-	at(970, history.Fail, "refused")
-	at(980, history.Attempt, "tried again")
-	fault(1000, history.EdgeEffective)
-	fault(1005, history.EdgeEffective) // the same fault takes effect on a second link
-	at(1010, history.Attempt, "tried again")
-	at(1040, history.Ack, "tried again")
-	fault(1100, history.EdgeEnded)
-	at(1150, history.Ack, "met")
-	at(1200, history.Attempt, "after")
-	at(9000, history.Ack, "after")
-	if got := w.latency(); w.acks != 4 || len(w.took) != 2 || got != 200 {
-		t.Errorf("%d acks, under faults %v: %d; want 4, 30 and 200: 200", w.acks, w.took, got)
-	}
-	w.took = nil
-	for n := range int64(1000) {
-		w.took = append(w.took, 1000-n)
-	}
-	if got := w.latency(); got != 990 {
-		t.Errorf("99 in 100 of 1 to 1000 take up to %d, want 990", got)
-	}
-}
-
-// Recovery time is measured from the end of the last active fault to the next ack.
-func TestSlowestRecovery(t *testing.T) {
-	type line = history.Event
-	refs := map[string]int{"kill": 1, "loss": 2, "pause": 3, "reset": 4}
-	effective := func(at int64, kind string) line {
-		return line{T: at, Ev: history.Fault, What: kind, Edge: history.EdgeEffective, Ref: refs[kind]}
-	}
-	ended := func(at int64, kind string) line {
-		return line{T: at, Ev: history.Fault, What: kind, Edge: history.EdgeEnded, Ref: refs[kind]}
-	}
-	ack := func(at int64) line { return line{T: at, Ev: history.Ack} }
-	drain := line{T: 90, Ev: history.Phase, What: history.PhaseDrain}
-	for _, c := range []struct {
-		name   string
-		events []line
-		want   *result.Slowest
-	}{
-		{"no fault", []line{ack(1), ack(9)}, nil},
-		{"one", []line{effective(10, "kill"), ack(15), ended(20, "kill"), ack(27), ack(40)}, &result.Slowest{Kind: "kill", Took: 7}},
-		{"the slowest of two", []line{effective(1, "kill"), ended(2, "kill"), ack(3), effective(4, "reset"), ended(5, "reset"), ack(15)},
-			&result.Slowest{Kind: "reset", Took: 10}},
-		{"another one is still active", []line{effective(1, "kill"), effective(2, "loss"), ended(3, "kill"), ack(20), ended(30, "loss"), ack(31)},
-			&result.Slowest{Kind: "loss", Took: 1}},
-		{"on two links", []line{effective(1, "loss"), effective(2, "loss"), ended(3, "loss"), ack(20)}, &result.Slowest{Kind: "loss", Took: 17}},
-		{"the next one comes first", []line{effective(1, "kill"), ended(2, "kill"), effective(3, "pause"), ended(50, "pause"), ack(52)},
-			&result.Slowest{Kind: "pause", Took: 2}},
-		{"the producers stop first", []line{effective(1, "kill"), ended(2, "kill"), drain, ack(99)}, nil},
-	} {
-		var w runMetrics
-		for _, e := range c.events {
-			w.observe(e)
-		}
-		if diff := cmp.Diff(c.want, w.recovery); diff != "" {
-			t.Errorf("%s:\n%s", c.name, diff)
-		}
 	}
 }

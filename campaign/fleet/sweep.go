@@ -14,6 +14,7 @@ import (
 	"pestle/internal/filepoint"
 	"pestle/internal/gap"
 	"pestle/reports"
+	"pestle/reports/figures"
 	"pestle/reports/subject"
 	"pestle/scenarios"
 )
@@ -228,8 +229,9 @@ func addFileTrial(r *result.Record, run reports.Run, verdict checker.Verdict) {
 			r.Violations[i].Detail = run.Diagnosis.Sentence
 		}
 	}
-	r.Recovery = nil // the script decides when the next message is sent
-	r.Latency = 0
+	if f := r.Figures; f != nil { // the script decides when the next message is sent, so only the counts hold
+		r.SetFigures(&figures.Figures{Acked: f.Acked, Lost: f.Lost, LostMore: f.LostMore, Duplicated: f.Duplicated})
+	}
 	// The sweep as a whole accounts for the points that were not reached.
 	r.Gaps = slices.DeleteFunc(slices.Clone(r.Gaps), isUnreached)
 	run.Skipped = slices.DeleteFunc(slices.Clone(run.Skipped), isUnreached)

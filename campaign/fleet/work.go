@@ -171,15 +171,11 @@ func (b *jobRunner) runReal(ctx context.Context, plan scenarios.Plan, j job) (re
 	if ctx.Err() != nil { // the campaign checks the directory
 		return result.Record{}, fmt.Errorf("interrupted: %w", ctx.Err())
 	}
-	var w runMetrics
-	mayLackHistory := carried.Outcome == reports.HarnessError || slices.ContainsFunc(carried.Run.Skipped, isBusyMachine)
-	if err := w.observeSaved(filepath.Join(b.Dir, j.Keep)); err != nil && !mayLackHistory {
-		if carried.Outcome == reports.Inconclusive { // the run did not start, and its verdict says why
-			err = errors.New(carried.File.Reason)
-		}
-		return result.Record{}, err
+	neverStarted := carried.Outcome == reports.Inconclusive && carried.Run.Origin == 0
+	if neverStarted && !slices.ContainsFunc(carried.Run.Skipped, isBusyMachine) { // its verdict says why
+		return result.Record{}, errors.New(carried.File.Reason)
 	}
-	r := recordOfReal(carried, &w)
+	r := recordOfReal(carried)
 	r.Dir = j.Keep
 	if carried.Run.VM != nil && r.Outcome == reports.Failed {
 		r.Repeated = true

@@ -69,9 +69,9 @@ func TestCampaignOfFirstRelease(t *testing.T) {
 		code      int
 		reason    string
 	}{
-		{"faults: [{kind: kill, times: 4}], recovery: 1s", 0, 0, ""},
+		{"faults: [{kind: kill, times: 4}]", 0, 0, ""},
 		{"faults: [{kind: kill, times: 5}]", 0, 3, "took effect 4 times"},
-		{"recovery: 1ms", 0, 1, "the slowest recovery took"},
+		{"recovery: 1h", 0, 3, "did not record"},
 		{"recovery: 1s", 3, 1, "3 days ago"},
 		{"acks: 1", 0, 3, "did not record"},
 		{"latency: 1s", 0, 3, "did not record"},

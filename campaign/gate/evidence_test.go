@@ -22,9 +22,10 @@ import (
 // runs returns n records with an outcome, each with 10 acks, one kill and a recovery of 1 s.
 func runs(n int, outcome reports.Outcome, change ...func(*result.Record)) []result.Record {
 	r := result.Record{
-		Scenario: "swarm", Outcome: outcome, Judged: true, At: today.Unix(), Acks: 10, Latency: 1e6,
-		Faults: []result.FaultCount{{Kind: "kill", Planned: 1, Effective: 1}}, Recovery: &result.Slowest{Kind: "kill", Took: 1e9},
+		Scenario: "swarm", Outcome: outcome, Judged: true, At: today.Unix(),
+		Faults: []result.FaultCount{{Kind: "kill", Planned: 1, Effective: 1}},
 	}
+	measuring(1e9, 1e6)(&r)
 	if outcome == reports.Inconclusive {
 		r.Missing = []string{"No faults were planned."}
 	}
@@ -93,7 +94,7 @@ func TestInconclusiveRunsAreNoEvidence(t *testing.T) {
 	const passed, inconclusive, unlimited = reports.Passed, reports.Inconclusive, "max_inconclusive: 100%, "
 	type records = [][]result.Record
 	half := records{runs(5, passed), runs(5, inconclusive)}
-	slow := func(r *result.Record) { r.Recovery, r.Latency = &result.Slowest{Kind: "kill", Took: 9e9}, 9e9 }
+	slow := measuring(9e9, 9e9)
 	unmeasured := func(r *result.Record) { r.Recovery, r.Latency = nil, 0 }
 	for name, c := range map[string]struct {
 		keys    string
@@ -114,8 +115,8 @@ func TestInconclusiveRunsAreNoEvidence(t *testing.T) {
 			r.NotPassed = map[string]checker.Status{checker.NoDataLoss: checker.Inconclusive}
 		})}, 3, "no-data-loss: checked in 0 runs"},
 		"a fast recovery": {unlimited + "seeds: 1, recovery: 2s", records{runs(1, passed, unmeasured), runs(1, inconclusive)}, 3, "measured only in inconclusive runs"},
-		"a slow recovery": {unlimited + "seeds: 1, recovery: 2s", records{runs(1, passed), runs(1, inconclusive, slow)}, 3, "in an inconclusive run, the slowest recovery took 9.00 s"},
-		"a high latency":  {unlimited + "seeds: 1, latency: 2s", records{runs(1, passed), runs(1, inconclusive, slow)}, 3, "in an inconclusive run, p99"},
+		"a slow recovery": {unlimited + "seeds: 1, recovery: 2s", records{runs(1, passed), runs(1, inconclusive, slow)}, 3, "in an inconclusive run, producer-2 waited 9.00 s"},
+		"a high latency":  {unlimited + "seeds: 1, latency: 2s", records{runs(1, passed), runs(1, inconclusive, slow)}, 3, "in an inconclusive run, the p99"},
 		"the only recent run": {unlimited + "seeds: 1", records{runs(1, inconclusive), runs(1, passed, func(r *result.Record) {
 			r.At = today.Add(-72 * time.Hour).Unix()
 		})}, 1, "3 days ago"},

@@ -21,6 +21,7 @@ import (
 	"pestle/internal/rate"
 	"pestle/internal/testsize"
 	"pestle/reports"
+	"pestle/reports/figures"
 )
 
 const policy = `targets:
@@ -60,6 +61,7 @@ func swarm(change ...func(*Campaign)) Campaign {
 			Name: "swarm", File: "scenarios/swarm.yaml", World: "sim", Target: "pestle", Acks: 5000,
 			Faults:   []result.FaultCount{{Kind: "kill", Planned: 60, Effective: 50}},
 			Recovery: &result.Recovery{Kind: "kill", Took: 2_000_000_000, Command: "pestle run swarm --seed 5"},
+			Figures:  &figures.Figures{},
 			Latency:  &result.Latency{P99: 300_000_000, Command: "pestle run swarm --seed 6"},
 		}},
 	}}
@@ -161,7 +163,7 @@ func TestDecide(t *testing.T) {
 		{"a fault that never came", with("faults: [{kind: pause}]"), whole(), 3, "exposure", "pestle pause: took effect 0 times"},
 
 		{"back in time", with("recovery: 2s"), whole(), 0, "", ""},
-		{"back too late", with("recovery: 1999ms"), whole(), 1, "recovery", "the slowest recovery took 2.00 s, after the fault kill"},
+		{"back too late", with("recovery: 1999ms"), whole(), 1, "recovery", "waited 2.00 s for an acknowledgement after the fault kill"},
 		{"a recovery that nobody measured", with("recovery: 2s"), whole(func(c *Campaign) { c.Scenarios[0].Recovery = nil }), 1, "evaluated", "pestle recovery: not measured"},
 		{"fast enough under faults", with("latency: 300ms"), whole(), 0, "", ""},
 		{"too slow under faults", with("latency: 299ms"), whole(), 1, "latency", "was 300 ms (limit 299 ms)"},

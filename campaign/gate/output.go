@@ -62,7 +62,7 @@ func (r Result) showsStrength() bool {
 // rankInPass returns the position of a check in the summary of a green decision.
 func (r Result) rankInPass() int {
 	switch {
-	case r.Waived:
+	case r.Waived, r.isLimit():
 		return 0
 	case r.showsStrength():
 		return 1
@@ -183,7 +183,7 @@ func Markdown(w io.Writer, d Decision) error {
 	held := 0
 	var waivers []string
 	for _, r := range d.Results {
-		if r.Status == reports.Passed && r.Rule != ruleException && !r.Waived && !r.showsStrength() {
+		if r.Status == reports.Passed && r.Rule != ruleException && !r.Waived && !r.showsStrength() && !r.isLimit() {
 			held++
 			continue
 		}

@@ -35,8 +35,8 @@ type Target struct {
 	Seeds      int64 // minimum number of conclusive runs that checked each property
 	Acks       int64 // minimum number of acknowledged messages, over all runs
 	Faults     []Fault
-	Recovery   int64 // maximum time from the end of faults to the next ack, in ns; 0 means no limit
-	Latency    int64 // maximum p99 latency of sends that overlap a fault, in ns; 0 means no limit
+	Recovery   int64 // maximum counted outage, in ns; 0 means no limit
+	Latency    int64 // maximum p99 latency under faults, in ns; 0 means no limit
 
 	MaxInconclusive int64 // maximum share of inconclusive runs in each scenario, in permille
 
@@ -112,7 +112,7 @@ func Keys() form.Table {
 		{Path: "targets", Shape: form.List, Lo: 1, Hi: 100, Required: true, About: "the requirements for each kind of system under test"},
 		{Path: "targets[].kind", Shape: form.Choice, Choices: append(systems, target.None), Prefix: target.FilePrefix, Required: true, About: "the system under test; matches target.kind in the scenarios, or none. For a system in a file, write file:NAME with the name from that file"},
 		{Path: "targets[].properties", Shape: form.Choices, Lo: 1, Choices: slugs, Required: true, About: "properties that must be checked and must hold"},
-		{Path: "targets[].version", Shape: form.Text, Hi: 100, About: "the release that every run must have tested, in quotes; 7.0 matches 7.0.15"},
+		{Path: "targets[].version", Shape: form.Text, Hi: 100, About: "the release that every run must have tested, before or after an upgrade, in quotes; 7.0 matches 7.0.15"},
 		{Path: "targets[].scenarios", Shape: form.Slugs, Hi: 1000, About: "names of the scenarios that must each have a recent conclusive run"},
 		hazardsKey(),
 		{Path: "targets[].accept", Shape: form.Choices, Choices: []string{string(faults.PowerLoss), report.StepFaults, changedSubject, check.GapLongWaits, check.GapRepeatsHidden, check.GapUnproven}, About: "what does not block the gate: power-loss (kills took its place), step-faults (an application got only timed faults in place of faults: standard), changed-subject (the release or a program has changed since the campaign), or a promise without evidence: long-waits (the wait for a hung call was cut short), repeats-hidden (the listing cannot show a repeat) or unproven-promise (any other reason)"},
@@ -123,8 +123,8 @@ func Keys() form.Table {
 		{Path: "targets[].faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "kind of fault"},
 		{Path: "targets[].faults[].role", Shape: form.Choice, Choices: []string{string(faults.Broker), string(faults.Producer), string(faults.Consumer), string(faults.Application)}, About: "count only the faults on a broker, producer, consumer or application; without it, all count"},
 		{Path: "targets[].faults[].times", Shape: form.Number, Lo: 1, Hi: million * million, Default: "1", About: "minimum number of times that the fault took effect, summed over the conclusive runs"},
-		{Path: "targets[].recovery", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "maximum time, in any run, from the end of a fault to the next acknowledged send"},
-		{Path: "targets[].latency", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "maximum p99 latency, in any run, of the sends that overlap a fault"},
+		{Path: "targets[].recovery", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "maximum time, in any run, for which one producer has no acknowledgement after the start of a fault; time in which nobody could have served it is left out"},
+		{Path: "targets[].latency", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "maximum p99 latency, in any run, of the messages that meet a fault, from the first try to the acknowledgement; the same time is left out, and a message that was given up exceeds any limit"},
 		{Path: "controls", Shape: form.List, Lo: 1, Hi: 100, About: "configurations that are known to be unsafe and must fail, to prove that the tests can detect violations"},
 		{Path: "controls[].scenario", Shape: form.Slug, Required: true, About: "name of the scenario"},
 		{Path: "controls[].set", Shape: form.Text, Hi: 200, About: "the control campaign's --set argument, such as target.durability=memory"},

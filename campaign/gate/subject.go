@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"pestle/campaign/result"
+	"pestle/faults"
 	"pestle/internal/form"
 	"pestle/internal/gap"
 	"pestle/reports"
@@ -80,7 +81,11 @@ func (p part) tested() subject.Subject {
 	if p.Subject == nil {
 		return subject.Subject{System: p.Target}
 	}
-	return *p.Subject
+	s := *p.Subject
+	if !slices.ContainsFunc(p.Faults, func(f result.FaultCount) bool { return f.Kind == string(faults.Upgrade) && f.Effective > 0 }) {
+		s.Upgrades = nil
+	}
+	return s
 }
 
 func (g *evaluator) warn(c *Campaign, format string, args ...any) {
@@ -99,7 +104,7 @@ func (g *evaluator) checkSubjects() {
 		of := filter(g.counted, func(s part) bool { return s.Target == t.Kind && s.Runs.Done > 0 })
 		if t.Version != "" {
 			g.require(of, t.At, t.Kind+" version", t.Version, "test that version, and leave the other campaigns out", func(s subject.Subject) (string, bool) {
-				return s.Release(), strings.HasPrefix(s.Version+".", t.Version+".") && !strings.Contains(s.Version, result.VersionSeparator)
+				return s.Release(), s.HasRelease(t.Version) && !strings.Contains(s.Version, result.VersionSeparator)
 			})
 		}
 		for i, s := range of {

@@ -32,8 +32,7 @@ func (g *evaluator) checkTargets() {
 		}
 		g.checkHazards(t, of)
 		g.checkExposure(t, of)
-		g.checkRecovery(t, of)
-		g.checkLatency(t, of)
+		g.checkLimits(t, of)
 	}
 	for _, s := range g.counted {
 		if !slices.ContainsFunc(g.Targets, func(t Target) bool { return t.Kind == s.Target }) {
@@ -162,68 +161,4 @@ func howToInject(kind string, of []part) string {
 		}
 	}
 	return "run more seeds, or a scenario with this fault"
-}
-
-// timing is the longest duration that some runs measured. Its text is "" if they measured none.
-type timing struct {
-	took          int64 // in ns
-	text, command string
-}
-
-func (m timing) orLonger(other timing) timing {
-	if m.text == "" || other.took > m.took {
-		return other
-	}
-	return m
-}
-
-func recoveryTiming(r *result.Recovery) timing {
-	if r == nil {
-		return timing{}
-	}
-	return timing{r.Took, fmt.Sprintf("the slowest recovery took %s, after the fault %s", format.Span(r.Took), r.Kind), r.Command}
-}
-
-func latencyTiming(l *result.Latency) timing {
-	if l == nil {
-		return timing{}
-	}
-	return timing{l.P99, "p99 send latency during faults was " + format.Span(l.P99), l.Command}
-}
-
-func (g *evaluator) checkRecovery(t Target, of []part) {
-	var conclusive, all timing
-	for _, s := range of {
-		conclusive, all = conclusive.orLonger(recoveryTiming(s.evidence.Recovery)), all.orLonger(recoveryTiming(s.Recovery))
-	}
-	if t.Recovery > 0 {
-		g.checkTimeLimit(ruleRecovery, t, t.Recovery, conclusive, all)
-	}
-}
-
-func (g *evaluator) checkLatency(t Target, of []part) {
-	var conclusive, all timing
-	for _, s := range of {
-		conclusive, all = conclusive.orLonger(latencyTiming(s.evidence.Latency)), all.orLonger(latencyTiming(s.Latency))
-	}
-	if t.Latency > 0 && (all.text != "" || !g.unrecorded(ruleLatency, result.MeasureLatency, t, of)) {
-		g.checkTimeLimit(ruleLatency, t, t.Latency, conclusive, all)
-	}
-}
-
-// checkTimeLimit compares the longest duration of the conclusive runs with a limit. An
-// inconclusive run that exceeded the limit proves nothing, but it leaves the question open:
-// the slowness may be what made the run inconclusive.
-func (g *evaluator) checkTimeLimit(rule string, t Target, limit int64, conclusive, all timing) {
-	subject := t.Kind + " " + rule
-	switch {
-	case all.text == "":
-		g.addResult(ruleEvaluated, reports.Failed, t.At, subject, "run a scenario with faults", "not measured: no run had a fault that ended while messages were being sent")
-	case conclusive.took <= limit && all.took > limit:
-		g.addResult(rule, reports.Inconclusive, t.At, subject, all.command, "in an inconclusive run, %s (limit %s)", all.text, format.Span(limit))
-	case conclusive.text == "":
-		g.addResult(rule, reports.Inconclusive, t.At, subject, all.command, "measured only in inconclusive runs")
-	default:
-		g.check(conclusive.took <= limit, rule, reports.Failed, t.At, subject, conclusive.command, "%s (limit %s)", conclusive.text, format.Span(limit))
-	}
 }

@@ -57,6 +57,7 @@ import (
 	"pestle/checker"
 	"pestle/internal/rate"
 	"pestle/reports"
+	"pestle/reports/figures"
 	"pestle/reports/subject"
 )
 
@@ -145,8 +146,10 @@ type Scenario struct {
 	// The load and faults that the target was exposed to, and its performance.
 	Acks     int64        `json:"acks"`               // messages that the target acknowledged
 	Faults   []FaultCount `json:"faults"`             // fault counts, sorted by kind
-	Recovery *Recovery    `json:"recovery,omitempty"` // slowest recovery of any run; nil if none was measured
-	Latency  *Latency     `json:"latency,omitempty"`  // highest latency of any run; nil if none was measured
+	Recovery *Recovery    `json:"recovery,omitempty"` // the longest counted outage of any run; nil if none was measured
+	Latency  *Latency     `json:"latency,omitempty"`  // the highest p99 under faults of any run; nil if none was measured
+
+	Figures *figures.Figures `json:"figures,omitempty"` // what the clients went through in all runs; missing in the files of earlier releases, whose recovery and latency have another meaning
 
 	Hazards reports.Hazards `json:"hazards,omitzero"` // the hazards that apply, added up over the runs that passed or failed; missing in the files of earlier releases
 
@@ -181,13 +184,6 @@ const VersionSeparator = " and "
 // RecordsSubject reports whether the campaign itself has recorded what it tested.
 func (s Scenario) RecordsSubject() bool {
 	return s.Subject != nil && !slices.Contains(s.Unrecorded, MeasureRoles)
-}
-
-// Latency is one run's latency of acknowledged sends that overlapped a fault.
-type Latency struct {
-	Seed    uint64 `json:"seed"`
-	P99     int64  `json:"p99"` // 99th percentile, in ns
-	Command string `json:"command"`
 }
 
 // Property counts the verdicts on one property, excluding runs with a harness error.
@@ -353,16 +349,6 @@ type Step struct {
 
 // MaxRecoveries is the maximum length of Campaign.Recoveries.
 const MaxRecoveries = 10
-
-// Recovery is a run's longest time from the end of all active faults to the next
-// acknowledged send.
-type Recovery struct {
-	Scenario string `json:"scenario"`
-	Seed     uint64 `json:"seed"`
-	Kind     string `json:"kind"` // kind of the fault that ended last
-	Took     int64  `json:"took"` // time in ns from the end of the fault to the next ack, or to the last unacknowledged send before the next fault or the drain
-	Command  string `json:"command"`
-}
 
 // NotExercised lists the fault kinds, reachability claims and instrumented code locations
 // that no run covered. A passing campaign proves nothing about them.

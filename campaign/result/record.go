@@ -9,6 +9,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/reports"
+	"pestle/reports/figures"
 	"pestle/reports/subject"
 	"pestle/scenarios"
 )
@@ -49,7 +50,11 @@ type Record struct {
 	Claims   []string     `json:"claims,omitempty"` // reachability claims that the run reached
 	Recovery *Slowest     `json:"recovery,omitempty"`
 	Acks     int64        `json:"acks,omitempty"`    // messages that the target acknowledged
-	Latency  int64        `json:"latency,omitempty"` // p99 latency of acked sends that overlapped a fault, in ns
+	Latency  int64        `json:"latency,omitempty"` // p99 latency under faults, in ns
+
+	// Figures is missing in the records of release 0.9.0 and earlier. Their Recovery counts from the end
+	// of a fault, and their Latency only the acknowledged try.
+	Figures *figures.Figures `json:"figures,omitempty"`
 
 	Drawn []string `json:"drawn,omitempty"` // the settings, features and fault groups of the plan; see SetDrawn
 
@@ -123,7 +128,7 @@ type PointCount struct {
 // Slowest is the slowest recovery of a run.
 type Slowest struct {
 	Kind string `json:"kind"`
-	Took int64  `json:"took"` // time from the end of the fault to the next ack, in ns
+	Took int64  `json:"took"` // the counted wait from the start of the fault, in ns
 }
 
 // MaxRecord is the maximum size of an encoded record, in bytes.

@@ -133,20 +133,10 @@ func (s *summary) scenarios() []Scenario {
 		list = append(list, scenario)
 	}
 	for _, r := range s.records {
-		scenario := &list[s.index[r.Scenario]]
-		scenario.count(r)
-		if slow := scenario.Recovery; r.Recovery != nil && (slow == nil || r.Recovery.Took > slow.Took) {
-			scenario.Recovery = s.recovery(r)
-		}
-		if slow := scenario.Latency; r.Latency > 0 && (slow == nil || r.Latency > slow.P99) {
-			scenario.Latency = &Latency{Seed: r.Seed, P99: r.Latency, Command: s.reproduce(r)}
-		}
+		list[s.index[r.Scenario]].count(r)
 	}
+	s.addFigures(list)
 	return list
-}
-
-func (s *summary) recovery(r *Record) *Recovery {
-	return &Recovery{Scenario: r.Scenario, Seed: r.Seed, Kind: r.Recovery.Kind, Took: r.Recovery.Took, Command: s.reproduce(r)}
 }
 
 // timeSpan returns the times of the oldest and the newest record in RFC 3339 format, or "" if

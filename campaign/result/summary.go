@@ -172,6 +172,7 @@ func (p Property) Applicable() bool { return p.Passed+p.Failed+p.Inconclusive > 
 func table(b *strings.Builder, s Scenario, verbose bool) {
 	fmt.Fprintf(b, "\n%s in %s: %s\n", format.Printable(s.Name), s.World, s.Runs.Text())
 	if s.Runs.Done > 0 {
+		printFigures(b, s)
 		printSubject(b, s.Subject)
 		printHazards(b, s.HazardResults())
 	}

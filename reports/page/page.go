@@ -58,13 +58,18 @@ func Parse(name, text string) *template.Template {
 		"share": format.Share, "span": format.Span, "clip": Clip, "link": Link, "glyph": Glyph,
 		"counted": func(n any, noun string) string { return format.Counted(reflect.ValueOf(n).Int(), noun) },
 	}
-	return template.Must(template.New(name).Funcs(functions).Parse(hazardsText + text))
+	return template.Must(template.New(name).Funcs(functions).Parse(hazardsText + figuresText + text))
 }
 
 // hazardsText defines the template "hazards", which every page has. Its data is a reports.Hazards.
 //
 //go:embed hazards.html.tmpl
 var hazardsText string
+
+// figuresText defines the template "figures". Its data is a figures.Figures.
+//
+//go:embed figures.html.tmpl
+var figuresText string
 
 // ParseLazily returns a function that calls Parse when it is first called. Most processes of a run
 // render no page, and start faster without it.

@@ -22,6 +22,7 @@ type Subject struct {
 	Label    string   `json:"label,omitempty"`    // the user's name for it (--subject), such as a commit
 	System   string   `json:"system"`             // kind of the system under test
 	Version  string   `json:"version,omitempty"`  // its release; "" if that is not known
+	Upgrades []string `json:"upgrades,omitempty"` // the releases to which its brokers are upgraded during a run
 	Settings []string `json:"settings,omitempty"` // its configuration as name=value, sorted; a name repeats if seeds draw its value
 	Parts    []Part   `json:"parts,omitempty"`    // sorted by name
 	Gaps     []Gap    `json:"not_tested,omitempty"`
@@ -89,12 +90,25 @@ func (s Subject) Digest() string {
 	return fmt.Sprintf("%.6x", sha256.Sum256(list))
 }
 
-// Release returns the system with its version.
+// Release returns the system with its version, and those of its upgrades.
 func (s Subject) Release() string {
 	if s.System == "none" { // the scenario has target: none
 		return "no broker"
 	}
-	return s.System + " " + cmp.Or(s.Version, "(version unknown)")
+	text := s.System + " " + cmp.Or(s.Version, "(version unknown)")
+	if len(s.Upgrades) > 0 {
+		text += ", upgraded to " + strings.Join(s.Upgrades, " and ")
+	}
+	return text
+}
+
+// AddUpgrade records a release to which the brokers are upgraded.
+func (s *Subject) AddUpgrade(version string) { s.Upgrades = union(s.Upgrades, []string{version}) }
+
+// HasRelease reports whether the brokers ran a release, before or after an upgrade. The version may
+// leave out its last numbers.
+func (s Subject) HasRelease(version string) bool {
+	return slices.ContainsFunc(append([]string{s.Version}, s.Upgrades...), func(v string) bool { return strings.HasPrefix(v+".", version+".") })
 }
 
 // String returns the release, the label and the digest.

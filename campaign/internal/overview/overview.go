@@ -50,6 +50,8 @@ type view struct {
 	Shown                               []finding
 	MoreFindings                        int
 	EpisodeTables                       []episodeTable
+	RunTables                           []runTable
+	OwnBroker                           bool // a scenario tests Pestle's own broker
 	FileTables                          []fileTable
 	InconclusiveReasons, HarnessReasons reasons
 	Curve                               *curve // coverage chart; nil if there is no coverage data
@@ -128,6 +130,8 @@ func render(dir string, c result.Campaign, diagnoses map[string]string) ([]byte,
 		Curve:               newCurve(c.Cover.Curve),
 		Facts:               facts(c),
 		EpisodeTables:       episodeTables(c),
+		RunTables:           runTables(dir, c),
+		OwnBroker:           slices.ContainsFunc(c.Scenarios, func(s result.Scenario) bool { return !reports.IsOtherBroker(s.Target) }),
 		FileTables:          fileTables(c),
 	}
 	for i, f := range c.Findings[:min(len(c.Findings), maxFindings)] {

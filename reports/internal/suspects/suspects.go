@@ -233,7 +233,9 @@ func episodeOf(ref int, planned []faults.Fault) int {
 // one. It returns nil if none did.
 func (list faultList) blowOf(episode int, planned []faults.Fault) *fault {
 	own := list.where(func(f fault) bool { return episode != 0 && f.hitsBroker() && episodeOf(f.ref, planned) == episode })
-	blows := firstOf(own.where(func(f fault) bool { return f.spec.Class == faults.OfProcess }), own.latestFirst())
+	// A power loss can destroy all that a kill or a stop can, so those prove nothing beside it.
+	powerLosses := own.where(func(f fault) bool { return f.spec.Kind == faults.PowerLoss })
+	blows := firstOf(powerLosses, own.where(func(f fault) bool { return f.spec.Class == faults.OfProcess }), own.latestFirst())
 	if len(blows) == 0 {
 		return nil
 	}

@@ -1,0 +1,112 @@
+package figures
+
+import (
+	"fmt"
+	"math"
+
+	"pestle/internal/format"
+)
+
+// This file words the figures, so that all reports say the same.
+
+// Item is one figure, for a tile or a row of a table.
+type Item struct{ Value, Name string }
+
+// Items returns the figures that reports show first. The list has the same names for all figures.
+func (f Figures) Items() []Item {
+	outage := "none"
+	if f.Outage != nil {
+		outage = format.Span(f.Outage.Wait)
+	}
+	return []Item{
+		{f.DescribeLost(), "lost"},
+		{format.Number(f.Duplicated), "duplicated"},
+		{format.Number(f.Abandoned), "abandoned"},
+		{outage, "longest outage"},
+		{Span(f.Latency.P50), "p50 latency"},
+		{Span(f.Latency.P99), "p99 latency"},
+		{f.throughput(), "throughput"},
+	}
+}
+
+// Span formats a latency, which may be GivenUp, or 0 if there was no message.
+func Span(ns int64) string {
+	switch ns {
+	case 0:
+		return "none"
+	case GivenUp:
+		return "given up"
+	}
+	return format.Span(ns)
+}
+
+// DescribeLost returns the number of lost messages, or its lower bound.
+func (f Figures) DescribeLost() string {
+	if f.LostMore {
+		return "≥ " + format.Number(f.Lost)
+	}
+	return format.Number(f.Lost)
+}
+
+func (f Figures) throughput() string {
+	const withDecimal = 10
+	if rate := f.PerSecond(); rate > 0 && rate < withDecimal {
+		return fmt.Sprintf("%.1f/s", rate)
+	}
+	return format.Number(int64(math.Round(f.PerSecond()))) + "/s"
+}
+
+// Lines returns the figures as lines for a terminal, each with its label as its name.
+func (f Figures) Lines() []Item {
+	messages := fmt.Sprintf("%s acked (%s), %s lost, %s duplicated, %s abandoned",
+		format.Number(f.Acked), f.throughput(), f.DescribeLost(), format.Number(f.Duplicated), format.Number(f.Abandoned))
+	lines := []Item{{messages, "messages"}}
+	if f.Latency.Messages > 0 {
+		lines = append(lines, Item{f.Latency.String(), "latency"})
+	}
+	if f.Outage != nil {
+		lines = append(lines, Item{f.DescribeOutage(), "outage"})
+	}
+	return lines
+}
+
+// DescribeOutage returns a clause about the longest outage and the longest counted one, or "" if there was none.
+func (f Figures) DescribeOutage() string {
+	if f.Outage == nil || f.Recovery == nil {
+		return ""
+	}
+	if *f.Recovery == *f.Outage {
+		return f.Outage.String()
+	}
+	return f.Outage.describeWait() + "; at most " + format.Span(f.Recovery.Counted) + " of any wait counts"
+}
+
+// String returns the percentiles and the slowest acknowledgement.
+func (l Latency) String() string {
+	return fmt.Sprintf("p50 %s, p99 %s, slowest ack %s", Span(l.P50), Span(l.P99), Span(l.Slowest))
+}
+
+// String says who waited for how long, and how much of that counts.
+func (o Outage) String() string {
+	if counted := format.Span(o.Counted); counted != format.Span(o.Wait) {
+		return o.describeWait() + ", of which " + counted + " counts"
+	}
+	return o.describeWait()
+}
+
+func (o Outage) describeWait() string {
+	text := fmt.Sprintf("%s waited %s after %s of %s", o.Producer, format.Span(o.Wait), o.Kind, o.Target)
+	if o.Unended {
+		text += ", until the run ended"
+	}
+	return text
+}
+
+// Brief returns the wait and its producer, for a table of faults.
+func (o Outage) Brief() string {
+	text := format.Span(o.Wait) + " for " + o.Producer
+	if counted := format.Span(o.Counted); counted != format.Span(o.Wait) {
+		text += "; " + counted + " counts"
+	}
+	return text
+}
