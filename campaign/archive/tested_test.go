@@ -8,7 +8,7 @@ import (
 )
 
 func TestAWeakerScenarioResolvesNothing(t *testing.T) {
-	before := tested{"redis 7", "a", "kill,kill on broker,"}
+	before := tested{subject: "redis 7", recipe: "a", faults: "kill,kill on broker,"}
 	for _, c := range []struct {
 		after tested
 		state State
@@ -16,9 +16,9 @@ func TestAWeakerScenarioResolvesNothing(t *testing.T) {
 	}{
 		{tested{"redis 8", "a", before.faults}, Resolved, "from redis 7 to redis 8"},
 		{tested{"redis 7", "b", before.faults}, Resolved, "the scenario changed"},
-		{tested{"redis 7", "b", "pause,pause on broker,"}, New, "had no kill,"},
-		{tested{"redis 7", "b", "kill,kill on producer,"}, New, "had no kill on broker"},
-		{tested{"redis 7", "b", noFaults}, New, "had no kill,"},
+		{tested{subject: "redis 7", recipe: "b", faults: "pause,pause on broker,"}, New, "had no kill,"},
+		{tested{subject: "redis 7", recipe: "b", faults: "kill,kill on producer,"}, New, "had no kill on broker"},
+		{tested{subject: "redis 7", recipe: "b", faults: noFaults}, New, "had no kill,"},
 	} {
 		runs := []run{{campaign: 1, whole: "1", tested: before, outcome: reports.Failed, findings: []string{"f"}, part: Part{At: 1}}}
 		for seed := range int64(20) {

@@ -18,7 +18,7 @@ func measuring(counted, p99 int64) func(*result.Record) {
 }
 
 func TestLimitsJudgeTheFigures(t *testing.T) {
-	const limits = "seeds: 1, hazards: [], recovery: 2s, latency: 1h"
+	const limits = "seeds: 1, recovery: 2s, latency: 1h"
 	old := runs(1, reports.Passed, func(r *result.Record) { r.Scenario, r.Figures = "old", nil })
 	for name, c := range map[string]struct {
 		records [][]result.Record
