@@ -14,8 +14,8 @@ func TestAWeakerScenarioResolvesNothing(t *testing.T) {
 		state State
 		note  string
 	}{
-		{tested{"redis 8", "a", before.faults}, Resolved, "from redis 7 to redis 8"},
-		{tested{"redis 7", "b", before.faults}, Resolved, "the scenario changed"},
+		{tested{subject: "redis 8", recipe: "a", faults: before.faults}, Resolved, "from redis 7 to redis 8"},
+		{tested{subject: "redis 7", recipe: "b", faults: before.faults}, Resolved, "the scenario changed"},
 		{tested{subject: "redis 7", recipe: "b", faults: "pause,pause on broker,"}, New, "had no kill,"},
 		{tested{subject: "redis 7", recipe: "b", faults: "kill,kill on producer,"}, New, "had no kill on broker"},
 		{tested{subject: "redis 7", recipe: "b", faults: noFaults}, New, "had no kill,"},
