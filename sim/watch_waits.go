@@ -7,6 +7,7 @@ import (
 	"pestle/broker/core"
 	"pestle/broker/step"
 	"pestle/faults"
+	"pestle/sim/internal/simdir"
 	"pestle/sim/invariant"
 )
 
@@ -77,6 +78,9 @@ func (b *broker) excusedUntil(x core.Wait) int64 {
 	}
 	if x.NeedsState {
 		at = max(at, b.waits.fetchedAt)
+	}
+	if x.IsCreation { // the core does not see the blocks that are written meanwhile
+		at = max(at, b.dir.LastCall(simdir.Maker))
 	}
 	return at
 }

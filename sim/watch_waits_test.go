@@ -88,6 +88,18 @@ func TestBoundOfARequestCountsFromTheLastPartOfASnapshot(t *testing.T) {
 	wantViolation(t, w, invariant.BoundedWaits, "forgotten")
 }
 
+func TestCreationForWhichTheDiskDoesNothingIsReported(t *testing.T) {
+	w := booted(t, small(t))
+	b := w.brokers[0]
+	w.runFor(second)
+	creation := core.Wait{Reason: "a new file", Bound: 2 * second, IsCreation: true}
+	b.waits.previous = []sighting{{creation, w.now()}}
+	b.checkWait(w.now()+second, creation)
+	wantViolation(t, w, "", "")
+	b.checkWait(w.now()+3*second, creation)
+	wantViolation(t, w, invariant.BoundedWaits, "a new file")
+}
+
 func TestUndisturbedClusterMustKnowTheOutcomeOfARequest(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0]

@@ -8,7 +8,9 @@ func (w *Writer) ReportWaits(report func(waits.Wait)) {
 		report(waits.Local("a sync", w, w.syncing))
 	}
 	if w.creating != 0 {
-		report(waits.Local("the creation of a journal file", w, w.creating))
+		creation := waits.Local("the creation of a journal file", w, w.creating)
+		creation.IsCreation = true
+		report(creation)
 	}
 	if w.Why != "" || w.blockedSince != 0 {
 		report(waits.ForRoom("its next journal file", w, w.Current().Seq))

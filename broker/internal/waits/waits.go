@@ -27,6 +27,7 @@ type Wait struct {
 	NeedsState   bool // no snapshot is arriving, which may take any time as long as it gets on
 
 	IsSnapshot bool // this is the wait for the next part of a snapshot
+	IsCreation bool // this is the wait for a new file, which takes as many syncs as it has blocks
 }
 
 const (

@@ -77,6 +77,8 @@ type Dir interface {
 	SpeedUp(now, factor int64)
 	// Busy reports whether a worker is executing an effect.
 	Busy(w Worker) bool
+	// LastCall returns when a worker last completed a system call.
+	LastCall(w Worker) int64
 	// SyncHangs reports whether a sync is waiting for a stuck disk.
 	SyncHangs() bool
 	// Violation returns the first rule that the broker's code broke, or nil.

@@ -72,9 +72,10 @@ type worker struct {
 	stop   func()
 	yield  func(struct{}) bool
 
-	state   state
-	latency int64 // duration of the system call that the worker has just begun
-	due     int64 // when that call ends
+	state    state
+	latency  int64 // duration of the system call that the worker has just begun
+	due      int64 // when that call ends
+	lastCall int64 // when the previous call ended
 
 	queue      []step.Effect // effects that the worker has not taken yet
 	unreported []step.Effect // the rest of the batch in progress
@@ -125,12 +126,15 @@ func (d *dir) Retry(now int64) {
 func (d *dir) Advance(now int64, id Worker) []Result {
 	w := &d.workers[id]
 	if w.state == waiting && now >= w.due {
+		w.lastCall = now
 		d.run(now, id)
 	}
 	clear(d.spare)
 	w.results, d.spare = d.spare[:0], w.results
 	return d.spare
 }
+
+func (d *dir) LastCall(id Worker) int64 { return d.workers[id].lastCall }
 
 // runAndWake is like run, but also schedules the delivery of results that needed no system
 // call.
