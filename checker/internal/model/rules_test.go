@@ -111,6 +111,8 @@ var cases = []struct {
 	{StoredTwice, "only a later seek shows that copy", "2 level 2;" + unwatchedRedrive("!2500 seek t/d to=earliest;") + "?3500 seek t/d to=earliest; 3600 sub 3 t/d; 3700 done 3 1 pos=@2"},
 	{StoredTwice, "a seek shows no second copy, at level 2", "2 level 2;" + unseenRedrive + "3500 seek t/d to=earliest; 3700 done 2 1 pos=@2; !3710 done 2 1 pos=@3"},
 	{StoredTwice, "a copy that its owner has not seen, at level 2", "?2 level 2;" + unseenRedrive + "?3500 seek t/d to=earliest; 3600 redrive t/d rate=9; 3700 done 2 1 pos=@2"},
+	{PrivateLeaked, "by a seek to the future only if it is stored meanwhile, at level 2", "2 level 2; 100 create-channel t/d; !1000 publish t/d first=1 count=1;" +
+		"1100 seek t/c to=time value=7fffffffffff; ?1102 publish t/d first=1 count=1; 1200 done 1 1 timestamp=1000000000"},
 	{PrivateLeaked, "not even by a seek", "100 create-channel t/d; !1000 publish t/d first=1 count=1; ?1000 pub 1; 1100 seek t/c to=earliest; 1200 done 1 1"},
 	{Stalled, "a delayed message ages from its due time", "!2 level 4;" + limits + "max_age=3s; 1000 pub 1 delay=4s; 5010 done 1 1; 6500 seek t/c to=earliest" + end},
 	{NotReplayed, "a retained message", "!" + retained + "?" + limits + "max_age=1s; 1000 pub 1; 1010 done 1 1; 3000 seek t/c to=earliest" + end},

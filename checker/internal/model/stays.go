@@ -133,8 +133,10 @@ func (k *track) claimByOthers() (from, by int64) {
 // addReplay adds the stay that a seek may begin.
 func (k *track) addReplay(seek *request) {
 	p, ch := k.placeIn(seek), k.channel
-	// At feature level 2, a seek can give a channel the private messages of another.
-	if !p.covered || k.isForeign() && ch.levelAt(k.stored.from).Least >= 3 {
+	if k.isForeign() {
+		p.covered = k.mayLeakBy(seek, p)
+	}
+	if !p.covered {
 		return
 	}
 	if !k.mayBeStored(seek.from) {
@@ -146,6 +148,16 @@ func (k *track) addReplay(seek *request) {
 		s.since = seek.to
 	}
 	k.addStay(s)
+}
+
+// mayLeakBy reports whether a seek may give the channel a message that is private to another. At feature level 2
+// it can. A time in the future stands for the end of the partition as the proposer saw it, so that seek
+// also passes over the messages that are stored until it is applied.
+func (k *track) mayLeakBy(seek *request, p placement) bool {
+	isTime := seek.To.Kind == queue.AtTime || seek.To.Kind == queue.AtAge
+	may, _ := k.mayMove(seek)
+	isStoredMeanwhile := may && isTime && k.visible.from <= seek.to && k.visible.to >= seek.from
+	return k.channel.levelAt(k.stored.from).Least < 3 && (p.covered || isStoredMeanwhile)
 }
 
 func (k *track) addStay(s *stay) {
