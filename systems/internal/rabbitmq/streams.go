@@ -138,27 +138,53 @@ func (s *Streams) Survey(ctx context.Context, nodes []systems.Node, topic string
 func leaderOf(ctx context.Context, nodes []systems.Node, topic string) (leader systems.Node, ok bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	replies, votes := make(chan string, len(nodes)), map[string]int{}
+	replies := make(chan leaderVote, len(nodes))
 	for _, n := range nodes {
-		go func() {
-			c, err := dialStream(ctx, "harness", secure.Node(n))
-			if err != nil {
-				replies <- ""
-				return
-			}
-			defer c.Close()
-			copies, _ := c.Copies(ctx, topic)
-			replies <- append(copies, "")[0]
-		}()
+		go func() { replies <- askForLeader(ctx, n, topic) }()
 	}
-	for range nodes {
-		address := <-replies
-		votes[address]++
-		for _, n := range nodes {
-			if n.TCP == address && votes[address] > len(nodes)/2 {
-				return n, true
-			}
+	var votes []leaderVote
+	for len(votes) < len(nodes) && !ok {
+		votes = append(votes, <-replies)
+		leader, ok = countVotes(nodes, votes)
+	}
+	return leader, ok
+}
+
+// leaderVote is a node's view of a stream. Its addresses are advertised ones, or "" if they are unknown.
+type leaderVote struct {
+	node         systems.Node
+	self, leader string
+}
+
+func askForLeader(ctx context.Context, n systems.Node, topic string) leaderVote {
+	c, err := dialStream(ctx, "harness", secure.Node(n))
+	if err != nil {
+		return leaderVote{node: n}
+	}
+	defer c.Close()
+	copies, _ := c.Copies(ctx, topic)
+	return leaderVote{n, c.Advertised, append(copies, "")[0]}
+}
+
+// countVotes returns the node that has the votes of a majority. A node may advertise another address than
+// the one at which Pestle reaches it, as after a redeploy has changed its host name.
+func countVotes(nodes []systems.Node, votes []leaderVote) (leader systems.Node, ok bool) {
+	count, advertisers := map[string]int{}, map[string][]systems.Node{}
+	elected := ""
+	for _, v := range votes {
+		advertisers[v.self] = append(advertisers[v.self], v.node)
+		count[v.leader]++
+		if count[v.leader] > len(nodes)/2 {
+			elected = v.leader
 		}
+	}
+	reached := slices.IndexFunc(nodes, func(n systems.Node) bool { return n.TCP == elected })
+	switch {
+	case elected == "":
+	case reached >= 0:
+		return nodes[reached], true
+	case len(advertisers[elected]) == 1:
+		return advertisers[elected][0], true
 	}
 	return leader, false
 }

@@ -74,7 +74,8 @@ type call struct {
 
 // Conn is a connection to one node. It is safe for concurrent use.
 type Conn struct {
-	Version string // the node's release
+	Version    string // the node's release
+	Advertised string // the address under which Copies lists the node; "" if it has not told
 
 	sock  net.Conn
 	ended context.Context // cancelled when the connection fails or closes; its cause is the reason
@@ -123,11 +124,7 @@ func Open(ctx context.Context, sock net.Conn, name string, login Login) (*Conn, 
 func (c *Conn) handshake(ctx context.Context, name string, login Login) error {
 	answer, err := c.request(ctx, peerProperties, func(f frame) frame { return f.properties("connection_name", name) })
 	if err == nil {
-		for n := answer.u32(); n > 0 && !answer.bad; n-- {
-			if key, value := answer.text(), answer.text(); key == "version" {
-				c.Version = value
-			}
-		}
+		c.Version = answer.properties()["version"]
 		answer, err = c.request(ctx, saslHandshake, func(f frame) frame { return f })
 	}
 	if err == nil {
@@ -143,9 +140,15 @@ func (c *Conn) handshake(ctx context.Context, name string, login Login) error {
 		err = c.write(newFrame(tune).u32(maxFrame).u32(uint32(heartbeatEvery / time.Second)))
 	}
 	if err == nil {
-		_, err = c.request(ctx, open, func(f frame) frame { return f.text(login.VHost) })
+		answer, err = c.request(ctx, open, func(f frame) frame { return f.text(login.VHost) })
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	if told := answer.properties(); told["advertised_host"] != "" {
+		c.Advertised = net.JoinHostPort(told["advertised_host"], told["advertised_port"])
+	}
+	return nil
 }
 
 // Close closes the connection immediately. Commands that were already sent may still take

@@ -114,6 +114,15 @@ func (f *fields) u64() uint64 { return f.number(8) }
 
 func (f *fields) text() string { return string(f.take(int(f.u16()))) }
 
+func (f *fields) properties() map[string]string {
+	all := map[string]string{}
+	for n := f.u32(); n > 0 && !f.bad; n-- {
+		key := f.text()
+		all[key] = f.text()
+	}
+	return all
+}
+
 var errShort = errors.New("the frame is truncated")
 
 func (f *fields) err() error {

@@ -42,7 +42,9 @@ func serve(sock net.Conn, then func(command uint16, f fields) []frame) {
 		f.u16()
 		var answers []frame
 		switch command {
-		case peerProperties, saslHandshake, saslAuthenticate, open, declarePublisher, subscribe:
+		case open:
+			answers = []frame{newFrame(responseBit|command).u32(f.u32()).u16(uint16(ok)).properties("advertised_host", "d30ce78f224d", "advertised_port", "5552")}
+		case peerProperties, saslHandshake, saslAuthenticate, declarePublisher, subscribe:
 			answers = []frame{newFrame(responseBit | command).u32(f.u32()).u16(uint16(ok)).u32(0)}
 			if command == subscribe {
 				answers = append(answers, then(command, f)...)
@@ -70,6 +72,12 @@ func dial(t *testing.T, address string) *Conn {
 	}
 	t.Cleanup(func() { c.Close() })
 	return c
+}
+
+func TestANodeTellsTheAddressThatItAdvertises(t *testing.T) {
+	if got := dial(t, node(t, func(uint16, fields) []frame { return nil })).Advertised; got != "d30ce78f224d:5552" {
+		t.Errorf("it advertises %q", got)
+	}
 }
 
 // Publish distinguishes three outcomes: stored, not stored and unknown.
