@@ -161,7 +161,11 @@ func (l *runner) formationError(f formation) error {
 	if !l.Plan.Target.ConfiguredElsewhere() {
 		return l.setupError(cause)
 	}
-	return setup.Error(setup.Target, errors.New(cause), "Check how the brokers find each other and what their logs say, and list only the members of one cluster in target.running.")
+	advice := "Check what the brokers' logs say, and their addresses in target.running. On a busy machine, they may only have been too slow."
+	if f.isSplit() {
+		advice = "Check how the brokers find each other and what their logs say, and list only the members of one cluster in target.running."
+	}
+	return setup.Error(setup.Target, errors.New(cause), advice)
 }
 
 // whyNotReady returns indented lines with what a broker answers and has logged, each after a line break.

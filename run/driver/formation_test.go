@@ -71,6 +71,9 @@ func TestAClusterThatDoesNotFormIsASetupErrorThatNamesItsNodes(t *testing.T) {
 				if announced != c.awaited || isSetup != (c.awaited != "") || !strings.Contains(problem.Cause, c.awaited) || !strings.Contains(problem.Cause, c.line) {
 					t.Errorf("the run waited for %q, and ended with %v", announced, err)
 				}
+				if strings.Contains(fmt.Sprint(err), "find each other") != strings.HasSuffix(c.awaited, "one cluster") {
+					t.Errorf("only a split cluster gets advice about its members, but the error is %v", err)
+				}
 			})
 		})
 	}
