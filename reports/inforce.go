@@ -198,6 +198,9 @@ func (d *Diagnosis) hintAt(dangers []target.Endangered) {
 
 // describeDanger names a setting in its owner's words, with its place, its harm and its remedy.
 func describeDanger(d target.Endangered) string {
+	if d.Unknown != "" {
+		return "The setting " + d.Name + onBrokers(*d.InForce) + " is unknown (" + d.Unknown + "). By default it " + d.Danger.Why + ". " + d.Danger.Remedy
+	}
 	var place []string
 	if d.Origin != target.FromBroker || d.Policy {
 		place = append(place, describeOrigin(d.Property))

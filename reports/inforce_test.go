@@ -40,6 +40,27 @@ func TestAHintNamesTheOwnersSettingAndItsFile(t *testing.T) {
 	}
 }
 
+func TestAHintNamesAnUnknownSettingWhoseDefaultLosesMessages(t *testing.T) {
+	for _, c := range []struct {
+		kind, setting string
+		fault         faults.Kind
+		isNamed       bool
+	}{
+		{"nats", "sync_interval", faults.PowerLoss, true},
+		{"nats", "sync_interval", faults.Kill, false},
+		{"nats", "storage", faults.PowerLoss, false},
+		{"redis", "appendonly", faults.Kill, true},
+	} {
+		unknown := target.InForce{Property: target.Property{Name: c.setting, Unknown: "it is hidden"}}
+		run, _ := ownersCase(c.kind, unknown).ack(2, oneLoss.ID).outage(5, c.fault).fails(checker.NoDataLoss, oneLoss)
+		hints := strings.Join(run.Diagnosis.Remedies, "\n")
+		isNamed := strings.Contains(hints, "The setting "+c.setting+" is unknown (it is hidden). By default it ")
+		if isNamed != c.isNamed || run.blamesOwner() {
+			t.Errorf("with an unknown %s after a %s: %q", c.setting, c.fault, hints)
+		}
+	}
+}
+
 func TestOnlyAnEvictionThatWasSeenTakesTheBlameFromTheFaults(t *testing.T) {
 	for _, evicts := range []bool{true, false} {
 		c := ownersCase("redis", ofBroker("maxmemory-policy", "", "allkeys-lru", "redis.conf:2"), ofBroker("appendonly", "", "no", "")).ack(2, oneLoss.ID).outage(5, faults.Kill)

@@ -24,13 +24,20 @@ const OffsetCopies = "offsets.topic.replication.factor"
 // LosesMessages reports false for a danger that loses only the positions of consumers.
 func (d Danger) LosesMessages() bool { return d.Name != OffsetCopies }
 
-// Dangers returns the dangers among the properties of the target's topic and of one broker.
+// Dangers returns the dangers among the properties of the target's topic and of one broker. A property that
+// could not be read is taken to have its default.
 func (t Target) Dangers(list Properties) []Danger {
 	k, _ := Find(t.Kind) // an unknown kind has no dangers
 	if k.dangers == nil {
 		return nil
 	}
-	return k.dangers(list, t.Copies())
+	assumed := slices.Clone(list)
+	for i, p := range assumed {
+		if p.Unknown != "" {
+			assumed[i].Value = k.unsafeDefaults.Value(p.Name)
+		}
+	}
+	return k.dangers(assumed, t.Copies())
 }
 
 // Matters reports whether a property is among the few that a summary shows.

@@ -18,7 +18,8 @@ func kafka() Kind {
 		product: "Kafka", flagExample: "--override=min.insync.replicas=2",
 		topics:  kafkaTopics(),
 		dangers: kafkaDangers, replicas: "replication.factor",
-		headline: []string{"partitions", "replication.factor", "min.insync.replicas", "acks"},
+		headline:       []string{"partitions", "replication.factor", "min.insync.replicas", "acks"},
+		unsafeDefaults: Properties{{Name: "min.insync.replicas", Value: "1"}, {Name: "flush.messages", Value: "9223372036854775807"}},
 		risks: []risk{
 			{setting: "acks", values: []string{"leader"}, after: BrokerEnded, cluster: true, why: "acknowledges a message before the followers have it, so a change of leader can lose it", remedy: "all"},
 			{setting: "acks", values: []string{"none"}, after: BrokerEnded, why: "counts a message as acknowledged once it is sent", remedy: "all"},

@@ -11,7 +11,8 @@ func nats() Kind {
 		topics:  natsTopics(),
 		files:   fileLayout{size: 32_000, overhead: 34 + len("NATS/1.0\r\nNats-Msg-Id: \r\n\r\n"), named: true},
 		dangers: natsDangers, replicas: "num_replicas",
-		headline: []string{"storage", "num_replicas", "retention", "sync_interval"},
+		headline:       []string{"storage", "num_replicas", "retention", "sync_interval"},
+		unsafeDefaults: Properties{{Name: "sync_interval", Value: "2m0s"}},
 		risks: []risk{
 			{setting: "storage", values: []string{"memory"}, after: BrokerEnded, why: "keeps the stream only in memory", remedy: "file", isReadBack: true},
 			{setting: "sync_interval", values: []string{"2m", "default"}, after: PowerWasLost, why: "acknowledges a message before it is synced, so a power loss can lose it", remedy: "always", isReadBack: true},

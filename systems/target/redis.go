@@ -7,6 +7,7 @@ func redis() Kind {
 		Name: "redis", port: 6379, About: "Redis Streams", SharesTopics: true, TakesConfig: true,
 		product: "Redis", flagExample: "--maxmemory=1gb",
 		dangers: redisDangers, headline: []string{"appendonly", "appendfsync", "maxmemory-policy"},
+		unsafeDefaults: Properties{{Name: "appendonly", Value: "no"}, {Name: "appendfsync", Value: "everysec"}},
 		risks: []risk{
 			{setting: "appendonly", values: []string{"no"}, after: BrokerEnded, why: "keeps new messages only in memory", remedy: "yes", isReadBack: true},
 			{setting: "appendfsync", values: []string{"everysec", "no"}, after: PowerWasLost, why: "acknowledges a message before it is synced, so a power loss can lose it", remedy: "always", isReadBack: true},

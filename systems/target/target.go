@@ -149,7 +149,9 @@ type Kind struct {
 
 	dangers  func(p Properties, copies int) []Danger // See Target.Dangers.
 	headline []string                                // See Target.Matters.
-	replicas string                                  // The property that counts a topic's replicas; see Target.Replicas.
+
+	unsafeDefaults Properties // The defaults that lose messages; see Target.Dangers.
+	replicas       string     // The property that counts a topic's replicas; see Target.Replicas.
 
 	Name, About string
 
