@@ -17,7 +17,7 @@
 # .ci/release writes the prebuilt image without a Docker engine, and .ci/check-release
 # compares it with the one built here.
 
-ARG GO_IMAGE=golang:1.26-alpine
+ARG GO_IMAGE=golang:1.27-alpine
 
 # Builders without BuildKit run every stage before the requested one. So the prebuilt
 # stages come first, and need no registry. To compile with such a builder, add

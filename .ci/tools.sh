@@ -4,7 +4,7 @@
 
 actionlint_version=1.7.12
 compose_version=5.5.1
-golangci_version=2.12.2
+golangci_version=2.16.0
 kafka_version=4.4.0
 kubernetes_version=1.34.3
 nsq_version=1.3.0
@@ -66,8 +66,8 @@ need_test_tools() {
 	need_programs gcc:build-essential ip:iproute2 nft:nftables python3:python3 pgrep:procps
 }
 
-# need_go_program PACKAGE VERSION installs a Go program, and puts it on PATH. It prefers
-# conda-forge's build, because compiling takes minutes.
+# need_go_program PACKAGE VERSION compiles a Go program, and puts it on PATH. A linter must be built with
+# a Go that is at least as new as that of go.mod.
 need_go_program() {
 	local name=${1##*/}
 	local dir=$cache/$name-$2
@@ -75,11 +75,7 @@ need_go_program() {
 	PATH=$dir/bin:$PATH
 	if [[ -x $dir/bin/$name ]]; then return 0; fi
 	echo "installing $name $2"
-	if command -v micromamba >/dev/null; then
-		need_conda_packages "$dir" --no-deps "$name=$2"
-	else
-		GOBIN=$dir/bin go install "$1@v$2" || missing_tool "could not install $name $2"
-	fi
+	GOBIN=$dir/bin with_less_gc go install "$1@v$2" || missing_tool "could not install $name $2"
 }
 
 need_golangci_lint() {
@@ -91,7 +87,14 @@ need_actionlint() {
 	need_go_program github.com/rhysd/actionlint/cmd/actionlint "$actionlint_version"
 }
 
+# need_python puts the Python of .python-version on PATH, unless python3 is that one or newer.
 need_python() {
+	local version
+	version=$(<.python-version)
+	if ! python3 -c "import sys; sys.exit(sys.version_info < (${version/./, }))" 2>/dev/null; then
+		need_conda_packages "$cache/python-$version" "python=$version"
+		PATH=$cache/python-$version/bin:$PATH
+	fi
 	python3 -c 'import ensurepip' 2>/dev/null || install_packages python3-venv
 }
 
@@ -117,7 +120,7 @@ need_schema_checkers() {
 }
 
 need_python_checkers() {
-	need_python_programs ruff==0.17.8 mypy==2.5.0
+	need_python_programs ruff==0.17.9 mypy==2.5.0
 }
 
 # need_conda_packages FOLDER PACKAGE... installs packages from conda-forge into a folder.

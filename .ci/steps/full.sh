@@ -122,17 +122,15 @@ step_fuzz() {
 	return "$failed"
 }
 
-step client-contract "the client libraries' contract with new seeds: Go under the race detector, and the oldest and newest Python"
+step client-contract "the client libraries' contract with new seeds: Go under the race detector, and Python"
 step_client_contract() {
-	local version run_limit=900
+	local run_limit=900
 	need_pestle
+	need_python
 	need_programs gcc:gcc setpriv:util-linux
 	CGO_ENABLED=1 go test -count 1 -vet off -race ./client -run TestContract -seed "$PESTLE_CI_SEED" -seeds 500
 	cd client/python || return
-	for version in 3.11 3.14; do
-		need_conda_packages "$cache/python-$version" "python=$version"
-		PESTLE=$pestle SEED=$PESTLE_CI_SEED SEEDS=300 expect 0 "$cache/python-$version/bin/python" -B -m unittest
-	done
+	PESTLE=$pestle SEED=$PESTLE_CI_SEED SEEDS=300 expect 0 python3 -B -m unittest
 }
 
 step darwin 'every package and test compiles for macOS and passes go vet'

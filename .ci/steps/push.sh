@@ -34,7 +34,7 @@ step_sim() {
 step compat "every release's stored data opens, and what the latest manual shows still works"
 step_compat() {
 	need_go
-	need_programs python3:python3
+	need_python
 	need_docker_engine
 	need_docker_compose # it reads the project of a learned scenario
 	if [[ $(git rev-parse --is-shallow-repository) == true ]]; then
@@ -71,7 +71,7 @@ step_process() {
 step service 'a fault at each step finds the bugs of the example service, and passes the correct one'
 step_service() {
 	need_pestle
-	need_programs python3:python3
+	need_python
 	.ci/application "$pestle" python --set 'standard.skip=[outages, calls, deployments, joins, restarts, inputs]' --set standard.hold=1s --set phases.drain=12s
 }
 

@@ -26,7 +26,7 @@ jobs:
     timeout-minutes: ${{ inputs.minutes }}
     # The steps install Debian 12's packages, and need root for namespaces, FUSE and an engine.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --cgroupns=host
     steps:
       - uses: actions/checkout@v6

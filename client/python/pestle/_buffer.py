@@ -2,16 +2,13 @@
 
 from collections import OrderedDict
 from collections.abc import Hashable
-from typing import Generic, TypeVar
 
 from ._shared import Shared
-
-T = TypeVar("T")
 
 _RESERVE_DIVISOR = 4  # Each share leaves a quarter as many bytes free as it uses, in case it stalls.
 
 
-class Share(Generic[T]):
+class Share[T]:
     """The publishes that a full topic or an unreachable cluster would hold up together."""
 
     def __init__(self, destination: Hashable) -> None:
@@ -21,7 +18,7 @@ class Share(Generic[T]):
         self.line: OrderedDict[T, int] = OrderedDict()  # those that wait for room, with their sizes
 
 
-class Buffer(Generic[T]):
+class Buffer[T]:
     def __init__(self, shared: Shared) -> None:
         self._config, self._stats = shared.config, shared.stats
         self._stalled = 0  # the number of publishes in stalled shares

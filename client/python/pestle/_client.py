@@ -96,7 +96,7 @@ class Client:
         """Return a copy of the counters. Any thread may call it, also after close()."""
         return dataclasses.replace(self._shared.stats)
 
-    def channel(self, topic: str, name: str, **options: Unpack[ChannelOptions]) -> "Channel":
+    def channel(self, topic: str, name: str, **options: Unpack[ChannelOptions]) -> Channel:
         """Name a channel to consume from. This sends nothing."""
         return Channel(self, ChannelConfig(topic, name, **options))
 

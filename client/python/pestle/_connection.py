@@ -90,7 +90,7 @@ class Connection(asyncio.BufferedProtocol):
             complete = set(CAPABILITIES) <= set(agreed["capabilities"])
             for name in ("max_msg_size", "max_rdy_count", "msg_timeout", "max_msg_timeout"):
                 self.limits[name] = int(agreed[name])
-        except (KeyError, TypeError):
+        except KeyError, TypeError:
             complete = False
         if not complete:
             raise Error("this is nsqd or an older release of Pestle; upgrade it, or use an NSQ client")

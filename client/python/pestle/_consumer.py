@@ -25,7 +25,7 @@ class Consumer:
     def __init__(
         self,
         shared: Shared,
-        open_consumers: set["Consumer"],
+        open_consumers: set[Consumer],
         channel: ChannelConfig,
         deliver: Callable[[Delivery], None] | None = None,
     ) -> None:

@@ -4,12 +4,9 @@ import asyncio
 import contextvars
 from collections import OrderedDict
 from collections.abc import Callable
-from typing import Generic, TypeVar
-
-T = TypeVar("T")
 
 
-class Deadlines(Generic[T]):
+class Deadlines[T]:
     """Items with the usual timeout expire in their order, so they share one timer. A timer for each would be a
     sixth of the cost of a publish."""
 

@@ -70,7 +70,7 @@ class _Child:
         """Whether it may be a shared worker, which has only inherited the context of its first user."""
         return not self.flushed.done() and is_alive(self._task())
 
-    def add_failure(self, submit: "Submit", error: Error) -> None:
+    def add_failure(self, submit: Submit, error: Error) -> None:
         handling = submit.origin.handling
         if not handling or handling.outputs.returned:
             self._note_end_of_handler()
@@ -158,7 +158,7 @@ class _Failure:
     told: WeakSet[object] = field(default_factory=WeakSet)  # the actors that have heard of it
     heard: bool = False  # its handler's flush has raised it, or its submitter's if it has no handler
 
-    def absorb(self, other: "_Failure") -> None:
+    def absorb(self, other: _Failure) -> None:
         if self.owed is None or other.owed is None:
             self.error, self.owed = self.error if self.owed is None else other.error, None
         else:

@@ -94,7 +94,7 @@ class Handling:
         handlings = (handle._context.get(current) for handle in handles)
         return any(handling and handling.is_within(self) for handling in handlings)
 
-    def is_within(self, other: "Handling") -> bool:
+    def is_within(self, other: Handling) -> bool:
         """Report whether this is the other one, or a block inside it."""
         handling: Handling | None = self
         while handling and handling is not other:

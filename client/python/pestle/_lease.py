@@ -85,7 +85,7 @@ class Lease:
     taker: weakref.ref[object] | None = None  # the task or thread that got it from a loop or a fetch
     left = False  # the task or thread that took it has stopped working on it
     alone = True  # the application got it by itself, and not in a batch
-    on_loss: Callable[["Lease"], None] | None = None
+    on_loss: Callable[[Lease], None] | None = None
 
     def __init__(self, table: Leases, message: wire.Message) -> None:
         self.table, self.connection = table, table.connection

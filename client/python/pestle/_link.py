@@ -6,15 +6,12 @@ import random
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Mapping
-from typing import Generic, TypeVar
 
 from ._busy import BUSY, Search
 from ._connection import Connection
 from ._errors import Error, log
 from ._options import State
 from ._shared import Shared
-
-C = TypeVar("C", bound=Connection)
 
 _FIRST_BACKOFF = 0.5
 _STABLE_AFTER = 1.0  # A connection that ends sooner without progress counts as a failed attempt.
@@ -33,7 +30,7 @@ def unreachable(failures: Mapping[str, Error]) -> Error:
     return Error(f"cannot use any node ({reasons or 'none has responded yet'})", code, retryable)
 
 
-class Link(Generic[C]):
+class Link[C: Connection]:
     """Runs the state machine of State. It calls changed() when it becomes READY or FATAL."""
 
     def __init__(
@@ -129,6 +126,6 @@ class Link(Generic[C]):
             asyncio.get_running_loop().call_soon(self._config.on_state, state, self._addresses[0])
 
 
-def explain(links: Iterable[Link[C]]) -> Error:
+def explain[C: Connection](links: Iterable[Link[C]]) -> Error:
     """Return the reasons why some links have no connection."""
     return unreachable({address: error for link in links for address, error in link.failures.items()})

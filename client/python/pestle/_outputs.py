@@ -18,7 +18,7 @@ class Output:
 
     __slots__ = ("_holders", "_owners", "_task", "batch", "error", "seen")
 
-    def __init__(self, owners: list["Outputs"], batch: object, task: asyncio.Task[object] | None) -> None:
+    def __init__(self, owners: list[Outputs], batch: object, task: asyncio.Task[object] | None) -> None:
         """The task is given if a handler has started it, and so may never await it."""
         self._owners, self.batch, self._task = owners, batch, task
         self._holders: set[asyncio.Future[Any]] = set()  # the tasks and futures that the error may end up in

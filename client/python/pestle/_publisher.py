@@ -101,7 +101,7 @@ class Publish:
     links: list[Link[Connection]]  # the clusters that may store the message
     order: tuple[str, str] | None  # topic and key
     idempotent: bool
-    share: "Share[Publish]"
+    share: Share[Publish]
     outcome: _Outcome
     submit: Submit | None  # flush() does not report the failure of a publish(), or of a batch
     tally: Tally | None  # of its batch

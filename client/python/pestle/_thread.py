@@ -10,15 +10,13 @@ import os
 import queue
 import threading
 from collections.abc import Callable, Coroutine
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from ._errors import Error
 from ._handling import calling_thread
 
-T = TypeVar("T")
 
-
-class Call(Generic[T]):
+class Call[T]:
     """A coroutine that one caller waits for."""
 
     def __init__(self, closed: type[Error]) -> None:
@@ -70,7 +68,7 @@ class LoopThread:
         if tasks := asyncio.all_tasks() - {asyncio.current_task()}:
             await asyncio.wait(tasks)  # They end soon, because the client is closed.
 
-    def call(self, function: Callable[[], Coroutine[Any, Any, T]], closed: type[Error] = Error) -> T:
+    def call[T](self, function: Callable[[], Coroutine[Any, Any, T]], closed: type[Error] = Error) -> T:
         """Run a coroutine with the caller's context variables. After stop(), it raises closed."""
         call = self.start(function, closed)
         try:
@@ -80,7 +78,7 @@ class LoopThread:
             raise
         return call.result()
 
-    def apply(self, function: Callable[[], T], closed: type[Error] = Error) -> T:
+    def apply[T](self, function: Callable[[], T], closed: type[Error] = Error) -> T:
         """Like call(), for a plain function."""
 
         async def run() -> T:
@@ -96,7 +94,7 @@ class LoopThread:
 
         self.start(run)
 
-    def start(self, function: Callable[[], Coroutine[Any, Any, T]], closed: type[Error] = Error) -> Call[T]:
+    def start[T](self, function: Callable[[], Coroutine[Any, Any, T]], closed: type[Error] = Error) -> Call[T]:
         if os.getpid() != self._process:
             raise RuntimeError("a client does not survive fork(); create it in the child process")
         if threading.current_thread() is self._thread:

@@ -88,7 +88,7 @@ class FrameReader:
 def parse_object(data: bytes) -> dict[str, Any]:
     try:
         value, _ = _decode_json(data.decode(errors="replace"))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         value = None
     if isinstance(value, dict):
         return value

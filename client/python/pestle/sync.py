@@ -97,7 +97,7 @@ class Subscription:
     def __next__(self) -> Delivery:
         try:
             return Delivery(self._thread, self._thread.call(self._inner.__anext__, _Closed))
-        except (StopAsyncIteration, _Closed):
+        except StopAsyncIteration, _Closed:
             raise StopIteration from None
 
     def close(self) -> None:

@@ -186,7 +186,7 @@ class Program(Model):
             with contextlib.suppress(pestle.Error):  # as another user of the pool might
                 await self.pool.run(partial(call, self.client.flush))
         flush = call(self.client.flush)
-        in_new_task = not self.api.blocking and draws.random() < 0.3  # as in wait_for() of Python 3.11
+        in_new_task = not self.api.blocking and draws.random() < 0.3  # as in gather()
         await (asyncio.create_task(flush) if in_new_task else flush)
 
     def check_work(self) -> None:

@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import sys
 import unittest
 from collections.abc import Callable, Coroutine
 from functools import partial
@@ -238,7 +237,6 @@ class ConformanceTest(ModelTest):
 
         self.check(test)
 
-    @unittest.skipIf(sys.version_info < (3, 12), "eager tasks need Python 3.12")
     def test_eager_tasks_reach_the_concurrency(self) -> None:
         async def test(api: Api, model: Model, client: Any) -> None:
             async def handle(delivery: Any) -> None:

@@ -88,7 +88,7 @@ class FailureTest(TestCase):
         for flush in (flush_elsewhere, self.client.flush):
             self.assertTrue(inspect.iscoroutinefunction(flush))
             with self.assertRaises(pestle.NotStored):
-                await asyncio.create_task(flush())  # as in gather(), shield(), and wait_for() of Python 3.11
+                await asyncio.create_task(flush())  # as in gather() and shield()
         await self.client.flush()
 
     async def test_a_frozen_node_costs_little_more_memory_than_the_limit(self) -> None:

@@ -9,14 +9,13 @@ import selectors
 import threading
 from collections.abc import Callable, Coroutine
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 from unittest import mock
 
 import pestle
 
 from .support import PATIENCE
 
-T = TypeVar("T")
 Job = Callable[[], Coroutine[Any, Any, object]]
 Ready = list[tuple[selectors.SelectorKey, int]]
 
@@ -81,7 +80,7 @@ class Api:
         self.loop = asyncio.SelectorEventLoop(self.clock)
         self._stop = threading.Event()
 
-    def run(self, main: Coroutine[Any, Any, T]) -> T:
+    def run[T](self, main: Coroutine[Any, Any, T]) -> T:
         faulthandler.dump_traceback_later(PATIENCE, exit=True)
         self.unhandled: list[object] = []
         self.loop.set_exception_handler(lambda _, context: self.unhandled.append(context))
@@ -102,7 +101,7 @@ class Api:
         with mock.patch("asyncio.new_event_loop", lambda: follower.loop):
             return pestle.sync.Client(address, **options)
 
-    def spawn(self, code: Coroutine[Any, Any, T]) -> asyncio.Future[T]:
+    def spawn[T](self, code: Coroutine[Any, Any, T]) -> asyncio.Future[T]:
         if not self.blocking:
             return asyncio.create_task(code)
         pool = concurrent.futures.ThreadPoolExecutor(1)
@@ -188,7 +187,7 @@ async def call(method: Callable[..., Any], *arguments: object, **options: object
     return await result if inspect.iscoroutine(result) else result
 
 
-def _drive(code: Coroutine[Any, Any, T]) -> T:
+def _drive[T](code: Coroutine[Any, Any, T]) -> T:
     try:
         code.send(None)
     except StopIteration as end:

@@ -39,7 +39,7 @@
 // the wire protocol.
 //
 // To add a release, give it a row in the table of CHANGELOG.md, record it as root, and empty
-// the list of breaks. The checks need Python 3.11 or later and Docker Compose.
+// the list of breaks. The checks need Python 3.15 or later and Docker Compose.
 //
 // Code that reads what an earlier release wrote of a run or a campaign belongs in the old_*.go
 // files of campaign/stored. A history line gets its missing fields in history.ParseLine.

@@ -3,7 +3,7 @@ variables:
   PESTLE_REF: HEAD # pin a tag or a commit
   SYSTEM: "" # the broker to install, such as kafka; empty for Pestle's own
 gate:
-  image: golang:1.26
+  image: golang:1.27
   timeout: 1 hour
   script:
     - git clone "$PESTLE_REPOSITORY" .pestle

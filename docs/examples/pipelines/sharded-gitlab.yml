@@ -1,7 +1,7 @@
 # Copy this file to .gitlab-ci.yml. Pestle's docs/guides/sharding.md explains it.
 stages: [build, shards, gate]
 default:
-  image: golang:1.26
+  image: golang:1.27
 variables:
   PESTLE_REF: HEAD # pin a tag or a commit
   SYSTEM: "" # the broker to install, such as kafka; empty for Pestle's own
