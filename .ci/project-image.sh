@@ -13,6 +13,7 @@ make_image() {
 		/usr/bin/python3 -c 'import sys, redis; print(*(getattr(m, "__file__", None) or sys.executable for m in sys.modules.values()), sep="\n")'
 	} >"$2/files"
 	grep -E '/bin/|\.so$' "$2/files" | xargs ldd | grep -oP '/\S+(?= \(0x)' >"$2/libraries"
+	echo /etc/ld.so.cache >>"$2/libraries" # it finds those outside the loader's default directories
 	sort -u "$2/files" "$2/libraries" | xargs cp --parents --dereference --preserve=timestamps -t "$root"
 	tar -C "$root" -c . | docker import -c 'ENV PATH=/usr/bin:/bin' - "$1" >/dev/null
 }
