@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pestle/history"
+	"pestle/internal/format"
 	"pestle/internal/rundir"
 	"pestle/internal/wait"
 	"pestle/systems"
@@ -172,7 +173,7 @@ func matchingLines(log io.Reader, keywords []string) (lines []string) {
 		if err != nil {
 			break
 		}
-		line := string(start)
+		line := format.WithoutColors(string(start))
 		for long && err == nil {
 			_, long, err = reader.ReadLine()
 		}

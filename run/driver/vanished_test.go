@@ -103,7 +103,7 @@ func TestUnconfirmedTopicIsNotReportedAsVanished(t *testing.T) {
 }
 
 func TestMatchingLines(t *testing.T) {
-	log := "d 1\nb 2\n" + strings.Repeat("x", 1<<20) + " a\na 3\nc 4\nb 5"
+	log := "d 1\nb 2\n" + strings.Repeat("x", 1<<20) + " a\na 3\n\x1b[31mc 4\x1b[0m\nb 5"
 	if got, want := matchingLines(strings.NewReader(log), []string{"a", "b", "c", "d"}), []string{"a 3", "c 4", "b 5"}; !slices.Equal(got, want) {
 		t.Errorf("the lines are %.40q, want %q", got, want)
 	}
