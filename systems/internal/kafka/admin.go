@@ -67,7 +67,7 @@ func (s *System) Version(ctx context.Context, n systems.Node) string {
 		if err != nil {
 			return "unknown: " + err.Error()
 		}
-		return cmp.Or(s.Target.Version, "not reported by the cluster")
+		return cmp.Or(s.Target.Version, "(version not reported)")
 	}
 	home, err := s.home()
 	if err != nil {
