@@ -23,6 +23,7 @@ type message struct {
 	ackedAt             int64 // the latest ack; 0 if there was none
 	storedAt            int64 // the latest ack that did not call the message a duplicate
 	delay               int64
+	resent              bool
 	deliveries          []delivery // the latest one on each channel
 }
 
@@ -49,6 +50,8 @@ func (all *messages) observe(e *history.Event) {
 		all.add(e)
 		all.observe(e)
 	case m == nil:
+	case e.Ev == history.Attempt:
+		m.resent = true
 	case e.Ev == history.Ack, e.What == sidetopic.NoteAcked:
 		m.ackedAt, m.partition = e.T, all.name(partitionIn(e.Pos))
 		if e.What != history.AckDuplicate {
@@ -90,7 +93,7 @@ func (all *messages) deliver(m *message, e *history.Event) {
 		m.deliveries = append(m.deliveries, next)
 		return
 	}
-	mayBeCopy := e.Attempts <= 1 && e.T-last.at < inTransit // a send that was repeated can be stored twice
+	mayBeCopy := m.resent || e.Attempts <= 1 && e.T-last.at < inTransit // a send that was repeated can be stored twice
 	if last.dueAt == 0 && !last.finished && !mayBeCopy {
 		all.advance(lane{channel: last.channel, client: last.consumer}, mark{last.at, e.T})
 	}

@@ -99,6 +99,16 @@ func TestSuspects(t *testing.T) {
 			s.strike(1, faults.PowerLoss)
 			s.strike(0, faults.Kill)
 		}, []string{"1/1 power-loss", "0/2 kill"}},
+		{"the copies of a repeated send do not pass a held message", checker.NoDataLoss, lost, func(s *script) {
+			s.publish("twice")
+			s.publish("twice")
+			s.publish("m")
+			s.strike(1, faults.Kill)
+			s.consumer(history.Consume, "m")
+			s.consumer(history.Consume, "twice")
+			s.consumer(history.Consume, "twice")
+			s.strike(2, faults.PowerLoss)
+		}, []string{"2/2 power-loss"}},
 		{"a held message was stored until its delivery, and is passed by another redelivery", checker.NoDataLoss, lost, func(s *script) {
 			s.publish("m")
 			s.publish("other")
