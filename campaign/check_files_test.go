@@ -45,7 +45,7 @@ func inspectText(t *testing.T, text string) Inspection {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "h.ndjson")
 	writeText(t, path, text)
-	found, err := Inspect(path)
+	found, err := Inspect(t.Context(), path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +104,7 @@ func TestCheckReadsARunThatWasSavedAgain(t *testing.T) {
 		path := filepath.Join(dir, name)
 		for form, text := range texttest.Forms(readText(t, path)) {
 			writeText(t, path, text)
-			if found, err := Inspect(dir); err != nil || found.Warnings != nil || found.Run.PlanHash != plan.Hash() {
+			if found, err := Inspect(t.Context(), dir); err != nil || found.Warnings != nil || found.Run.PlanHash != plan.Hash() {
 				t.Errorf("%s, %s: error %v, warnings %q", name, form, err, found.Warnings)
 			}
 		}
@@ -115,7 +115,7 @@ func TestCheckWarnsOfADamagedFaultJournal(t *testing.T) {
 	dir := t.TempDir()
 	savedRun(t, dir, "first-light")
 	writeText(t, filepath.Join(dir, FaultsName), "\n"+`{"ref":1,`)
-	found, err := Inspect(dir)
+	found, err := Inspect(t.Context(), dir)
 	if err != nil || len(found.Warnings) != 1 || !strings.Contains(found.Warnings[0], FaultsName+":2: ") {
 		t.Errorf("error %v, warnings %q; want one about line 2", err, found.Warnings)
 	}

@@ -29,6 +29,9 @@ func ConcludeCutOff(o Options) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+	if isIncomplete(o.Dir) {
+		return Result{}, errors.New(incompleteHistory)
+	}
 	recorded, err := stored.ReadVerdict(o.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		tested := SubjectOf(plan, o.World)

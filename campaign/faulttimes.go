@@ -2,13 +2,17 @@ package campaign
 
 import (
 	"cmp"
+	"slices"
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/history/stream"
+	"pestle/internal/rundir"
+	"pestle/scenarios"
 )
 
-// faultTimes places faults on the history's clock. The fault journal cannot, because its clock
-// stands still while the plan waits, for example for an administrative operation.
+// faultTimes places faults on the history's clock. The clock of the schedule stands still while
+// the plan waits, for example for the evidence of an episode.
 type faultTimes struct {
 	chaos, end       int64
 	effective, ended map[int]int64 // by the fault's Ref
@@ -37,4 +41,44 @@ func (t *faultTimes) span(e faults.Entry) (from, to int64) {
 		return from, t.end
 	}
 	return from, cmp.Or(t.ended[e.Ref], from+e.Ended-e.Effective)
+}
+
+// withTrueTimes returns the schedule's entries of the run in dir, with the times that its history has.
+func withTrueTimes(dir string, entries []faults.Entry) []faults.Entry {
+	saved, err := stream.OpenFile(rundir.History(dir, scenarios.Harness))
+	if err != nil || len(entries) == 0 { // the run has not got as far as a fault
+		return entries
+	}
+	t := newFaultTimes()
+	_ = saved.Walk(func(e *history.Event) error { // the checker reports a damaged history
+		t.observe(e)
+		return nil
+	})
+	return t.correct(entries)
+}
+
+// correct moves entries to the history's clock. A fault without an effect left no event, so it moves as far as
+// the latest fault that was asked for before it.
+func (t *faultTimes) correct(entries []faults.Entry) []faults.Entry {
+	entries = slices.Clone(entries)
+	byAsking := make([]*faults.Entry, len(entries))
+	for i := range entries {
+		byAsking[i] = &entries[i]
+	}
+	slices.SortStableFunc(byAsking, func(a, b *faults.Entry) int { return cmp.Compare(a.Asked, b.Asked) })
+	waited := int64(0)
+	for _, e := range byAsking {
+		if at := t.effective[e.Ref]; at != 0 && e.Effective != faults.Never {
+			waited = max(0, at-t.chaos) - e.Effective
+		}
+		for _, at := range []*int64{&e.Asked, &e.Effective, &e.Ended} {
+			if *at != faults.Never {
+				*at = max(0, *at+waited)
+			}
+		}
+		if at := t.ended[e.Ref]; at != 0 && e.Ended != faults.Never {
+			e.Ended = max(0, at-t.chaos)
+		}
+	}
+	return entries
 }

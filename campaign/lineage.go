@@ -14,10 +14,12 @@ type Lineage struct {
 	// Shrunk is true if shrinking changed the plan, so that no seed of the scenario
 	// produces it.
 	Shrunk bool
+	// Replayed is true if the plan is that of an earlier run.
+	Replayed bool
 }
 
 // LineageOf returns the lineage in a run's verdict.
-func LineageOf(v reports.VerdictFile) Lineage { return Lineage{v.Settings, v.Shrunk} }
+func LineageOf(v reports.VerdictFile) Lineage { return Lineage{Settings: v.Settings, Shrunk: v.Shrunk} }
 
 // ScenarioIn returns the scenario that a command printed by Pestle runs, or "" if it is not a
 // `pestle run` command.

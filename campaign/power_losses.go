@@ -44,21 +44,18 @@ func withDiskGaps(run reports.Run, v checker.Verdict) checker.Verdict {
 	return withoutMissingDiskFaults(run, withoutEmptyPowerLosses(run, v))
 }
 
-// withoutMissingDiskFaults returns the verdict with a limit on the hazards that need the FUSE file system, if
-// the run's subject says that the engine could not provide it.
+// withoutMissingDiskFaults returns the verdict in which the hazards of failing disks need the FUSE file
+// system, if the run's subject says that the engine could not provide it.
 func withoutMissingDiskFaults(run reports.Run, v checker.Verdict) checker.Verdict {
-	if run.Subject == nil {
-		return v
-	}
-	at := slices.IndexFunc(run.Subject.Gaps, func(g gap.Gap) bool { return g.Name == ondisk.GapNoFaults })
-	if at < 0 {
+	saysNoFaults := func(g gap.Gap) bool { return g.Name == ondisk.GapNoFaults }
+	if run.Subject == nil || !slices.ContainsFunc(run.Subject.Gaps, saysNoFaults) {
 		return v
 	}
 	needFUSE := []string{checker.HazardWriteError, checker.HazardSyncError, checker.HazardDirectoryLoss}
 	v.Hazards = slices.Clone(v.Hazards)
 	for i, h := range v.Hazards {
 		if h.Limit == "" && slices.Contains(needFUSE, h.Name) {
-			v.Hazards[i].Limit = run.Subject.Gaps[at].Sentence()
+			v.Hazards[i].Needs, v.Hazards[i].Switch = checker.NeedsFUSE, ""
 		}
 	}
 	return v

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"slices"
 	"testing"
 
 	"pestle/checker"
@@ -40,14 +41,12 @@ func TestAPowerLossCountsOnlyIfMessagesWereOnTheDisk(t *testing.T) {
 	}
 }
 
-func TestAnEngineWithoutFUSELimitsItsHazards(t *testing.T) {
+func TestAnEngineWithoutFUSESaysWhichHazardsNeedIt(t *testing.T) {
 	run := reports.Run{Subject: new(subject.Subject)}
 	run.Subject.AddGaps(gap.New(gap.Partial, ondisk.GapNoFaults, "the disks could not fail"))
 	v := withDiskGaps(run, checker.Verdict{Hazards: []checker.Hazard{{Name: checker.HazardWriteError}, {Name: checker.HazardPowerLoss}}})
-	if v.Hazards[0].Limit == "" {
-		t.Error("write-error is still required")
-	}
-	if why := v.Hazards[1].Limit; why != "" {
-		t.Errorf("power-loss is not required: %s", why)
+	want := []checker.Hazard{{Name: checker.HazardWriteError, Needs: checker.NeedsFUSE}, {Name: checker.HazardPowerLoss}}
+	if !slices.Equal(v.Hazards, want) {
+		t.Errorf("got %+v, want %+v", v.Hazards, want)
 	}
 }

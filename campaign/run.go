@@ -135,7 +135,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	demands := plan.Demands()
 	run := reports.Run{
 		ID: filepath.Base(o.Dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
-		World: o.World, Noise: o.Noise, Command: commandOnRelease(o.Command, plan.Target), Settings: o.Lineage.Settings, Shrunk: o.Lineage.Shrunk,
+		World: o.World, Noise: o.Noise, Command: commandOnRelease(o.Command, plan.Target), Settings: o.Lineage.Settings, Shrunk: o.Lineage.Shrunk, Replayed: o.Lineage.Replayed,
 		Started: began.UTC().Format(time.RFC3339), Omissions: plan.Omissions, Subject: tested,
 		BuiltinApplication: demands.HasService && !demands.IsUsers,
 	}
@@ -225,7 +225,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 		run.Timeline, run.What = story.Timeline(), story.What
 	}
 	run, verdict = secret.HideIn(hider, run), secret.HideIn(hider, verdict)
-	if err := writeFaults(dir, run.FaultLog); err != nil {
+	if err := writeFaults(dir, withTrueTimes(dir, run.FaultLog)); err != nil {
 		return Result{}, withHarnessError(run, err)
 	}
 	result := newResult(dir, run, verdict, extract.Tally)

@@ -60,7 +60,7 @@ func runSim(ctx context.Context, plan scenarios.Plan, o Options, check *checker.
 		interrupted: result.Partial || interrupted,
 		traceHash:   formatTraceHash(result.TraceHash),
 	}
-	return how, errors.Join(err, histories.close(), writeStatesAndLogs(o.Dir, result))
+	return how, errors.Join(err, histories.complete(o.Dir), writeStatesAndLogs(o.Dir, result))
 }
 
 // writeStatesAndLogs writes the state and log files of a simulated run.

@@ -11,6 +11,17 @@ import (
 	"pestle/internal/rundir"
 )
 
+// incompleteName is the file that marks the histories of a simulated run until they are whole. Each is written
+// through a buffer of its own, so those of a run that was cut off end at different times.
+const incompleteName = "history.incomplete"
+
+const incompleteHistory = "the history is incomplete, because the simulated run was cut off while it was saved; replay the run"
+
+func isIncomplete(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, incompleteName))
+	return err == nil
+}
+
 // historyFiles writes the histories of a simulated run while it runs. Its keys are the processes.
 type historyFiles map[string]historyFile
 
@@ -20,6 +31,9 @@ type historyFile struct {
 }
 
 func createHistoryFiles(dir string, processes []string) (historyFiles, error) {
+	if err := writeFile(filepath.Join(dir, incompleteName), nil); err != nil {
+		return nil, err
+	}
 	files := historyFiles{}
 	for _, name := range processes {
 		path := rundir.History(dir, name)
@@ -51,4 +65,12 @@ func (files historyFiles) close() (failure error) {
 		}
 	}
 	return failure
+}
+
+// complete closes the files of a run in dir, and removes their mark if they are whole.
+func (files historyFiles) complete(dir string) error {
+	if err := files.close(); err != nil {
+		return err
+	}
+	return os.Remove(filepath.Join(dir, incompleteName))
 }

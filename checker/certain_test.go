@@ -110,7 +110,7 @@ func TestADrainThatWasEndedEarlyProvesNothingByItsEnd(t *testing.T) {
 				events[i].Text = text
 			}
 		}
-		for _, slug := range []string{Drain, NoDataLoss} {
+		for slug, want := range map[string]Status{Drain: want, NoDataLoss: Inconclusive} {
 			if p := verdictOf(t, testConfig(), events).property(t, slug); p.Status != want {
 				t.Errorf("after the note %q, %s is %s", text, slug, p.Status)
 			}

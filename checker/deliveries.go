@@ -56,6 +56,7 @@ func (c *Checker) checkConsume(m *message, s *stream, by *consumer, e *history.E
 	} else {
 		c.corruption.consumed(m, e)
 	}
+	c.loss.fresh.delivered(m, s, by)
 	c.arrive(m, s, by, e)
 }
 

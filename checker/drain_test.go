@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -33,20 +34,30 @@ func TestDrain(t *testing.T) {
 	}
 }
 
-// Undelivered messages are not reported lost while their broker is down, because it may
-// still store them.
-func TestNoLossIsReportedWhileTheBrokerIsDown(t *testing.T) {
-	silent := []string{"- 8501 h drained shared", "+ 7600 p1 attempt 70", "+ 7601 p1 ack 70", "+ 7602 o1 consume p1-70 @50", "+ 7603 o1 finish p1-70 @50"}
-	for _, test := range []struct {
-		edits  []string
-		status Status
+// The channel shared never gets message 70, and nothing counts its backlog.
+func TestWithoutACountOnlyAFreshConsumerProvesALoss(t *testing.T) {
+	silent := []string{"- 8501 h drained shared", "+ 7600 p1 attempt 70", "+ 7601 p1 ack 70", "+ 7602 o1 consume p1-70 @70", "+ 7603 o1 finish p1-70 @70"}
+	begun := []string{"+ 8900 h fresh-consumers", "+ 8920 p1 attempt 71", "+ 8921 p1 ack 71", "+ 8922 o1 consume p1-71 @71", "+ 8923 o1 finish p1-71 @71"}
+	started := []string{"+ 8910 s1 started 2"}
+	served := []string{"+ 8930 s1 consume p1-71 @71", "+ 8931 s1 finish p1-71 @71"}
+	whole := slices.Concat(begun, started, served)
+	for _, c := range []struct {
+		name  string
+		edits []string
+		loss  Status
 	}{
-		{silent, Fail},
-		{append(silent, "+ 8450 h exited broker-1"), Inconclusive},
-		{append(silent, "+ 8450 h exited broker-1", "+ 8460 h ready broker-1"), Fail},
+		{"silence", nil, Inconclusive},
+		{"a fresh consumer gets only a new message", whole, Fail},
+		{"it gets nothing", slices.Concat(begun, started), Inconclusive},
+		{"the old consumer gets the new message", slices.Concat(begun, served), Inconclusive},
+		{"it gets the missing message, and keeps it", slices.Concat(whole, []string{"+ 8940 s1 consume p1-70 @70"}), Inconclusive},
+		{"it finishes that too late", slices.Concat(whole, []string{"+ 8940 s1 consume p1-70 @70", "+ 8941 s1 finish p1-70 @70"}), Inconclusive},
+		{"the run is cut off", slices.Concat(whole, []string{"- 9000 h phase verify"}), Inconclusive},
+		{"the broker is down", slices.Concat(whole, []string{"+ 8950 h exited broker-1"}), Inconclusive},
 	} {
-		if p := verdictOf(t, testConfig(), clean.edit(t, test.edits...).events(t)).property(t, NoDataLoss); p.Status != test.status {
-			t.Errorf("%v: %s, want %s", test.edits, p.Status, test.status)
+		v := verdictOf(t, testConfig(), clean.edit(t, slices.Concat(silent, c.edits)...).events(t))
+		if loss, drain := v.property(t, NoDataLoss).Status, v.property(t, Drain).Status; loss != c.loss || drain != Fail {
+			t.Errorf("%s: no-data-loss is %s and drain is %s, want %s and fail", c.name, loss, drain, c.loss)
 		}
 	}
 }

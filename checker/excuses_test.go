@@ -176,7 +176,7 @@ func TestADrainNeedsNoCountIfEveryAckedMessageWasFinished(t *testing.T) {
 	if v := verdictOf(t, testConfig(), uncounted.events(t)); v.Status != Pass || v.property(t, Drain).Status != Pass {
 		t.Error(explain(v))
 	}
-	if v := verdictOf(t, testConfig(), uncounted.edit(t, "- 1006 s1 consume p1-4 @6").events(t)); v.property(t, Drain).Total != 1 || v.property(t, NoDataLoss).Total != 1 {
+	if v := verdictOf(t, testConfig(), uncounted.edit(t, "- 1006 s1 consume p1-4 @6").events(t)); v.property(t, Drain).Total != 1 || v.property(t, NoDataLoss).Status != Inconclusive {
 		t.Errorf("a message is missing: %s", explain(v))
 	}
 }

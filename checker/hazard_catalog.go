@@ -135,16 +135,58 @@ type HazardScope struct {
 	Redeployable  bool              // The brokers are those of a Compose project.
 	Inapplicable  []string          // Hazards that the target cannot have, such as lease-expiry without leases.
 	Limits        map[string]string // For Hazard.Limit, by name.
+	Lacks         map[string]Lack   // What keeps the plan from testing a hazard that has no limit, by name.
+}
+
+// Lack says what an untested hazard needs. Unlike a limit, it is something that the user can supply.
+type Lack struct {
+	Needs  Need
+	Switch string // See Hazard.Switch.
+}
+
+// Need is the stable code for what an untested hazard needs.
+type Need string
+
+// Values of a Need.
+const (
+	NeedsSeeds      Need = "seeds"      // The scenario aims at the hazard.
+	NeedsEpisodes   Need = "episodes"   // The scenario's own faults meet it only by chance.
+	NeedsPermission Need = "permission" // compose.allow lacks power-loss.
+	NeedsRoot       Need = "root"
+	NeedsFUSE       Need = "fuse" // The container engine could not provide the file system that fails.
+)
+
+// HazardStatus is the one answer that every report gives for a hazard.
+type HazardStatus string
+
+// Values of a HazardStatus, from the weakest to the strongest.
+const (
+	HazardUntested  HazardStatus = "untested"
+	HazardTested    HazardStatus = "tested"
+	HazardSuspected HazardStatus = "suspected" // It may have caused a violation.
+	HazardFailed    HazardStatus = "failed"    // A violation occurred under it.
+)
+
+// stronger returns the status of a hazard in two sets of runs together.
+func (s HazardStatus) stronger(other HazardStatus) HazardStatus {
+	order := []HazardStatus{HazardUntested, HazardTested, HazardSuspected, HazardFailed}
+	if slices.Index(order, other) > slices.Index(order, s) {
+		return other
+	}
+	return s
 }
 
 // Hazard says whether a run, or several runs, tested one hazard.
 type Hazard struct {
-	Name     string `json:"name"`               // name of the hazard
-	Tested   bool   `json:"tested"`             // whether the history shows it
-	Count    int64  `json:"count,omitempty"`    // how often it occurred
-	Unserved int64  `json:"unserved,omitempty"` // for long-outage, the longest time in which no publish was acknowledged, in ns
-	Limit    string `json:"limit,omitempty"`    // why hazards: all does not require it: the world cannot produce it, or the vendor disclaims it
-	Why      string `json:"why,omitempty"`      // for replica-read, why a run that tried to test it did not
+	Name     string       `json:"name"`               // name of the hazard
+	Status   HazardStatus `json:"status,omitempty"`   // failed, suspected (it may have caused a violation), tested or untested; missing in the files of earlier releases
+	Tested   bool         `json:"tested"`             // whether the history shows it, or the broker failed under it
+	Count    int64        `json:"count,omitempty"`    // how often it occurred
+	Unserved int64        `json:"unserved,omitempty"` // for long-outage, the longest time in which no publish was acknowledged, in ns
+	Limit    string       `json:"limit,omitempty"`    // why hazards: all does not require it: the world can never produce it, or the vendor disclaims it
+	Why      string       `json:"why,omitempty"`      // for replica-read, why a run that tried to test it did not
+	Needs    Need         `json:"needs,omitempty"`    // without a limit, what a test needs: seeds, episodes, permission, root or fuse
+	Switch   string       `json:"switch,omitempty"`   // the --set arguments with which the scenario would aim at it, quoted for a shell
 }
 
 // AddHazards returns the hazards of two sets of runs together. A hazard keeps its limit only if all
@@ -165,8 +207,12 @@ func AddHazards(a, b []Hazard) []Hazard {
 		total.Count += h.Count
 		total.Unserved = max(total.Unserved, h.Unserved)
 		total.Why = cmp.Or(total.Why, h.Why)
+		total.Status = total.Status.stronger(h.Status)
+		if total.Needs == "" || h.Needs == NeedsSeeds {
+			total.Needs, total.Switch = h.Needs, h.Switch
+		}
 		if total.Tested {
-			total.Why = ""
+			total.Why, total.Needs, total.Switch = "", "", ""
 		}
 		if h.Limit == "" {
 			total.Limit = ""

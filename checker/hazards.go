@@ -194,7 +194,8 @@ func (h *hazards) result(couldShowLoss, stranded, unavailable bool) []Hazard {
 		if entry.cluster && !clustered || lacksProject || slices.Contains(scope.Inapplicable, entry.Name) {
 			continue
 		}
-		one := Hazard{Name: entry.Name, Limit: scope.Limits[entry.Name]}
+		lack := scope.Lacks[entry.Name]
+		one := Hazard{Name: entry.Name, Limit: scope.Limits[entry.Name], Needs: lack.Needs, Switch: lack.Switch}
 		if couldShowLoss || stranded {
 			one.Count = seen[entry.Name]
 			one.Tested = one.Count > 0

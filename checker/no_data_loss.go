@@ -78,9 +78,8 @@ func declareNoDataLoss() declaration {
 //   - The topic was read back to its end.
 //   - The statistics report a backlog, and nothing was delivered since. At most that many
 //     messages may be missing.
-//   - There are no statistics, and nothing arrived in the second half of the drain,
-//     although a consumer and most brokers were up. This catches a target that lost all its
-//     data.
+//   - There are no statistics, and a consumer that was started after the drain got a new
+//     message, but none of the missing ones. Silence alone proves nothing.
 //
 // Messages that are not yet due may always remain. No others may remain on a channel that
 // counts as empty.
@@ -114,6 +113,7 @@ type noDataLoss struct {
 
 	vanishings vanishings
 	replicas   replicaBacklog
+	fresh      freshRound
 }
 
 // drainEvidence is the evidence that a channel has drained.
@@ -179,7 +179,6 @@ func (p *noDataLoss) proven(s *stream) bool {
 // more may arrive. It also returns the time of that evidence and the number of messages
 // that may remain queued.
 func (p *noDataLoss) streamEnd(s *stream) (why string, since int64, left int) {
-	half := p.drain.began + (p.drain.ended-p.drain.began)/2
 	end := s.ending
 	counted := end.reportedAt > s.topic.sent && end.reportedAt >= s.lastDeliveredAt && s.topic.unread == ""
 	switch {
@@ -189,21 +188,10 @@ func (p *noDataLoss) streamEnd(s *stream) (why string, since int64, left int) {
 		return "topic " + s.topic.name + " was read back to its end after the drain that began", p.drain.began, 0
 	case counted:
 		return "the target's statistics showed " + count(end.left, "message", "messages") + " left on the channel", end.reportedAt, end.left
-	case end.reportedAt == 0 && p.drain.ended > 0 && !p.drain.cutShort && s.lastDeliveredAt < half && p.run.onBrokers.any.during(p.drain.began+1, p.drain.ended, machineStall) == 0 && s.attended() && !p.recoveries.halfDown():
-		return "the channel delivered nothing in the second half of the drain, which ended", p.drain.ended, math.MaxInt
+	case end.reportedAt == 0 && p.fresh.provesLoss(s) && p.run.onBrokers.any.during(p.fresh.began, p.fresh.ended, machineStall) == 0 && !p.recoveries.halfDown():
+		return "a new consumer got a later message but none of the missing ones, after the drain that ended", p.fresh.first, math.MaxInt
 	}
 	return "", 0, 0
-}
-
-// attended reports whether the channel has a consumer that no fault or other disruption
-// currently affects.
-func (s *stream) attended() bool {
-	for _, by := range s.consumers {
-		if by.active(anyDisruption) == 0 {
-			return true
-		}
-	}
-	return false
 }
 
 // unseenSentinels returns the names of the producers whose last message s has not consumed.

@@ -14,6 +14,8 @@ func (c *Checker) drainNote(e *history.Event) error {
 		return c.recordStatusPoll(e)
 	case history.NoteSlowStatus:
 		c.drain.slowStatus = true
+	case history.NoteFreshConsumers:
+		c.beginFreshRound(e.T)
 	case history.NoteKept:
 		c.recordReadBack(e)
 	case history.NoteReadBack:

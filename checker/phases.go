@@ -29,9 +29,8 @@ func (c *Checker) phase(e *history.Event) error {
 	case history.PhaseDrain:
 		c.drain.begin(e.T)
 	case history.PhaseVerify:
-		c.drainWithoutCounts()
-		c.drain.end(e.T)
-		c.refusals.stopping = true
+		c.endDrain(e.T)
+		c.loss.fresh.ended = e.T
 	case history.PhaseEnd:
 		// An interrupted run can end in any phase. A quiet (fault-free) window that was cut
 		// short is not checked.

@@ -9,7 +9,7 @@ import (
 
 // Entry records the outcome of one fault. It is one line of faults.ndjson.
 //
-// Times are nanoseconds since the start of the chaos phase, as in the plan. -1 (Never)
+// Times are nanoseconds since the start of the chaos phase. -1 (Never)
 // means that the event did not happen.
 type Entry struct {
 	Ref       int    `json:"ref"`              // position of the fault in the plan, starting at 1

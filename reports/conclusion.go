@@ -174,7 +174,9 @@ func (r Run) isNarrowed() bool { return strings.Contains(r.Command, " --only ") 
 // violation or those for a further finding. It returns none if the diagnosis already names the setting,
 // unless a redeploy is suspected: no setting of a broker says what its container keeps.
 func (r Run) splitRemedies(verdict checker.Verdict) (main, further []string) {
-	if r.hasLossySetting() && r.hazardResults(verdict).Failures.word(checker.HazardRedeploy) == "" {
+	failures := r.hazards(verdict).Failures()
+	suspectsRedeploy := slices.Contains(slices.Concat(failures.Failed, failures.Suspected), checker.HazardRedeploy)
+	if r.hasLossySetting() && !suspectsRedeploy {
 		return nil, nil
 	}
 	if r.service(verdict).Remarks().MayFollowOutage {

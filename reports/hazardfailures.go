@@ -9,8 +9,7 @@ import (
 	"pestle/scenarios"
 )
 
-// HazardFailures names the hazards under which a broker failed. They are only shown: whether a hazard
-// counts as tested does not depend on them.
+// HazardFailures names the hazards under which a broker failed.
 type HazardFailures struct {
 	Failed    []string `json:"failed_hazards,omitempty"`    // the hazards that every suspect of some violation has
 	Suspected []string `json:"suspected_hazards,omitempty"` // the other hazards that may have caused a violation
@@ -26,24 +25,36 @@ func (h *HazardFailures) Add(other HazardFailures) {
 	}
 }
 
-// word returns "failed", "suspected" or "".
-func (h HazardFailures) word(name string) string {
-	switch {
-	case slices.Contains(h.Failed, name):
-		return "failed"
-	case slices.Contains(h.Suspected, name):
-		return "suspected"
+// Decide returns the hazards with their status, which every report shows. One under which the broker failed
+// has been tested, even if the run ended before it could count that. The result is nil only if the list is.
+func (h HazardFailures) Decide(list []checker.Hazard) Hazards {
+	list = slices.Clone(list)
+	for i := range list {
+		one := &list[i]
+		switch {
+		case one.Status == checker.HazardFailed || slices.Contains(h.Failed, one.Name):
+			one.Status, one.Tested = checker.HazardFailed, true
+		case one.Status == checker.HazardSuspected || slices.Contains(h.Suspected, one.Name):
+			one.Status = checker.HazardSuspected
+		case one.Tested:
+			one.Status = checker.HazardTested
+		default:
+			one.Status = checker.HazardUntested
+		}
+		if one.Tested {
+			one.Needs, one.Switch = "", ""
+		}
 	}
-	return ""
+	return list
 }
 
-// hazardResults returns a run's hazards, with those under which the broker failed.
-func (r Run) hazardResults(verdict checker.Verdict) HazardResults {
-	results := HazardResults{Hazards: verdict.Hazards}
+// hazards returns a run's hazards with their status.
+func (r Run) hazards(verdict checker.Verdict) Hazards {
+	var failures HazardFailures
 	for _, x := range r.Explanations {
-		results.Failures.Add(x.HazardFailures)
+		failures.Add(x.HazardFailures)
 	}
-	return results
+	return failures.Decide(verdict.Hazards)
 }
 
 // failedHazards returns those of a run's hazards under which the violation occurred, or under

@@ -9,72 +9,72 @@ import (
 	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/internal/gap"
+	"pestle/internal/worlds"
+	"pestle/reports/page"
 	"pestle/reports/subject"
 )
 
-// Hazards words the hazards of a run, a campaign or a gate's decision. The pages show it with the
-// template "hazards".
+// Hazards holds the hazards of a run, a campaign or a gate's decision, each with the status that
+// HazardFailures.Decide gave it. The pages show it with the template "hazards".
 type Hazards []checker.Hazard
 
-// HazardResults is a list of hazards, with those under which a broker failed.
-type HazardResults struct {
-	Hazards  Hazards
-	Failures HazardFailures
+// with returns the hazards that have a status.
+func (list Hazards) with(status checker.HazardStatus) Hazards {
+	return slices.DeleteFunc(slices.Clone(list), func(h checker.Hazard) bool { return h.Status != status })
 }
 
-// Tested returns the names of the tested hazards as one phrase, or "none".
-func (list Hazards) Tested() string { return HazardResults{Hazards: list}.Tested() }
+// Untested returns the hazards that Tested does not name.
+func (list Hazards) Untested() Hazards { return list.with(checker.HazardUntested) }
 
-// Tested returns the names of the hazards that were tested, or under which a broker failed, as one
-// phrase, or "none".
-func (r HazardResults) Tested() string {
+// Failures returns the names of the failed and of the suspected hazards.
+func (list Hazards) Failures() (failures HazardFailures) {
+	failures.Add(HazardFailures{Failed: list.with(checker.HazardFailed).names(), Suspected: list.with(checker.HazardSuspected).names()})
+	return failures
+}
+
+func (list Hazards) names() (names []string) {
+	for _, h := range list {
+		names = append(names, h.Name)
+	}
+	return names
+}
+
+// Names returns the names of the hazards as one phrase, or "".
+func (list Hazards) Names() string { return strings.Join(list.names(), ", ") }
+
+// Tested returns the names of the tested, suspected and failed hazards as one phrase, or "none".
+func (list Hazards) Tested() string {
 	var names []string
-	for _, h := range r.Hazards {
-		switch word := r.Failures.word(h.Name); {
-		case word != "":
-			names = append(names, h.Name+" ("+word+")")
-		case !h.Tested:
-		case h.Name == checker.HazardLongOutage:
-			names = append(names, h.Name+" ("+describeUnserved(h)+")")
+	for _, h := range list {
+		switch {
+		case h.Status == checker.HazardUntested:
+		case h.Status != checker.HazardTested:
+			names = append(names, h.Name+" ("+string(h.Status)+")")
 		default:
 			names = append(names, h.Name)
 		}
 	}
-	if names == nil {
-		return "none"
-	}
-	return strings.Join(names, ", ")
+	return cmp.Or(strings.Join(names, ", "), "none")
 }
 
-// Others returns the hazards that Tested does not name.
-func (r HazardResults) Others() Hazards {
-	return slices.DeleteFunc(slices.Clone(r.Hazards), func(h checker.Hazard) bool { return h.Tested || r.Failures.word(h.Name) != "" })
+// HazardGap returns the gap of a hazard that was not tested.
+func HazardGap(h checker.Hazard) subject.Gap {
+	reason := "No run showed this situation: " + checker.FindHazard(h.Name).Means + ". " + cmp.Or(Obstacle(h), whyUntested(h))
+	return gap.New(gap.Hazard, h.Name, strings.TrimSpace(reason)).WithSwitch(waysToTest(h))
 }
 
-func describeUnserved(h checker.Hazard) string { return "no ack for " + format.Span(h.Unserved) }
-
-// Untested returns the names of the other hazards as one phrase, or "".
-func (list Hazards) Untested() string {
-	var names []string
-	for _, h := range list {
-		if !h.Tested {
-			names = append(names, h.Name)
-		}
+// Obstacle returns a sentence if something other than its faults keeps a scenario from testing a hazard, and
+// otherwise "".
+func Obstacle(h checker.Hazard) string {
+	switch h.Needs {
+	case checker.NeedsPermission:
+		return "Its faults need power-loss in compose.allow."
+	case checker.NeedsRoot:
+		return "Its faults need root."
+	case checker.NeedsFUSE:
+		return "Its faults need /dev/fuse in the container engine."
 	}
-	return strings.Join(names, ", ")
-}
-
-// Gaps returns a gap for each hazard that was not tested.
-func (list Hazards) Gaps() (gaps []subject.Gap) {
-	for _, h := range list {
-		if h.Tested {
-			continue
-		}
-		entry := checker.FindHazard(h.Name)
-		reason := "No run showed this situation: " + entry.Means + ". " + cmp.Or(h.Limit, whyUntested(h))
-		gaps = append(gaps, gap.New(gap.Hazard, h.Name, strings.TrimSpace(reason)).WithSwitch(waysToTest(h)))
-	}
-	return gaps
+	return h.Limit
 }
 
 // whyUntested returns a sentence if a run has tried in vain to test a hazard, and otherwise "".
@@ -85,51 +85,56 @@ func whyUntested(h checker.Hazard) string {
 	return "The hazard " + h.Name + " was not tested, because " + h.Why + "."
 }
 
-// waysToTest returns the advice for a hazard, or "" if its limit rules a test out or a run has tried one.
+// waysToTest returns the advice for an untested hazard, or "" if its limit rules a test out.
 func waysToTest(h checker.Hazard) string {
-	example := checker.FindHazard(h.Name).Example
-	if h.Limit != "" || h.Why != "" || example == "" {
+	switch {
+	case h.Limit != "":
 		return ""
+	case h.Needs == checker.NeedsSeeds:
+		return "run more seeds"
+	case h.Needs == checker.NeedsFUSE:
+		return "use an engine that has FUSE"
+	case h.Needs == checker.NeedsRoot:
+		return strings.TrimSuffix("run as root with "+h.Switch, " with ")
+	case h.Needs == checker.NeedsPermission:
+		return "run with " + h.Switch
 	}
-	return "use faults: hazards, or add " + example
+	return "run with " + cmp.Or(h.Switch, "--set faults=hazards") + ", or add " + checker.FindHazard(h.Name).Example
 }
 
 // HazardRow is one hazard on a page.
 type HazardRow struct {
 	checker.HazardEntry
-	Tested bool
-	Result string // how often it was tested, or that it was not
-	Limit  string // see checker.Hazard.Limit
-
-	Failed, Suspected bool // see HazardFailures
+	Status  checker.HazardStatus
+	Outcome Outcome // for its color and glyph; "" if it was not tested
+	Result  string  // its status, and how often it was tested
+	Advice  string  // why it was not tested, and how to test it
 }
 
 // Rows returns the rows of a page's table.
 func (list Hazards) Rows() (rows []HazardRow) {
 	for _, h := range list {
-		row := HazardRow{HazardEntry: checker.FindHazard(h.Name), Tested: h.Tested, Result: "not tested", Limit: h.Limit}
-		if h.Tested {
-			row.Result = "tested " + format.Counted(h.Count, "time")
-		}
-		if h.Tested && h.Name == checker.HazardLongOutage {
-			row.Result += ", " + describeUnserved(h)
+		row := HazardRow{HazardEntry: checker.FindHazard(h.Name), Status: h.Status, Result: string(h.Status)}
+		switch h.Status {
+		case checker.HazardFailed:
+			row.Outcome = Failed
+		case checker.HazardSuspected:
+			row.Outcome = Inconclusive
+		case checker.HazardTested:
+			row.Outcome, row.Result = Passed, "tested "+format.Counted(h.Count, "time")
+		default:
+			row.Result, row.Advice = "not tested", Obstacle(h)
+			if ways := waysToTest(h); ways != "" {
+				row.Advice = strings.TrimSpace(row.Advice + " To test it, " + ways + ".")
+			}
 		}
 		rows = append(rows, row)
 	}
 	return rows
 }
 
-// Rows returns the rows of a page's table.
-func (r HazardResults) Rows() []HazardRow {
-	rows := r.Hazards.Rows()
-	for i := range rows {
-		row := &rows[i]
-		row.Failed = slices.Contains(r.Failures.Failed, row.Name)
-		row.Suspected = slices.Contains(r.Failures.Suspected, row.Name)
-		row.Result = cmp.Or(r.Failures.word(row.Name), row.Result)
-	}
-	return rows
-}
+// Glyph returns the sign of the row's outcome.
+func (r HazardRow) Glyph() string { return page.Glyph(string(r.Outcome)) }
 
 // Warnings returns a sentence if a cluster served nobody for longer than the recovery bound, in ns,
 // while only a minority of it was down. No property demands service then, unless the system promises it.
@@ -151,24 +156,26 @@ func (list Hazards) Warnings(recovery int64) (warnings []string) {
 // hazards returns the summary's line with the tested hazards, and its line with the others. A pass
 // also gets the key that reads the replicas, if nothing but that key was missing.
 func (s *summary) hazards() string {
-	list := Hazards(s.verdict.Hazards)
+	list := s.run.hazards(s.verdict)
 	if len(list) == 0 || s.run.Outcome(s.verdict) == HarnessError {
 		return ""
 	}
-	results := s.run.hazardResults(s.verdict)
 	if s.failedBeforeTheCheckForLoss() {
 		const why = "the run failed before it could check for lost messages"
-		if len(results.Others()) == len(list) {
+		if len(list.Untested()) == len(list) {
 			return labelled("hazards", "undecided, because "+why)
 		}
-		return labelled("tested", results.Tested()+"; the other hazards are undecided, because "+why)
+		return labelled("tested", list.Tested()+"; the other hazards are undecided, because "+why)
 	}
-	text := labelled("tested", results.Tested())
-	if untested := results.Others().Untested(); untested != "" {
+	text := labelled("tested", list.Tested())
+	if untested := list.Untested().Names(); untested != "" {
 		text += labelled("not tested", untested)
 	}
-	unasked := func(h checker.Hazard) bool { return h == checker.Hazard{Name: checker.HazardReplicaRead} }
-	if s.run.Outcome(s.verdict) == Passed && slices.ContainsFunc(list, unasked) {
+	unasked := func(h checker.Hazard) bool {
+		return h.Name == checker.HazardReplicaRead && h.Needs == checker.NeedsEpisodes && h.Why == ""
+	}
+	comparesStates := worlds.IsSimulated(s.run.World) // the simulator sees every replica
+	if s.run.Outcome(s.verdict) == Passed && !comparesStates && slices.ContainsFunc(list, unasked) {
 		text += labelled("hint", "The run has not tested whether every replica stores the backlog. Use --set phases.read_replicas=on.")
 	}
 	return text

@@ -74,7 +74,7 @@ type view struct {
 	NotApplicable []propertyView   // properties that do not apply to this run
 	Excuses       []checker.Excuse // causes that the properties' obligations name
 	Claims        []checker.Claim
-	Hazards       HazardResults
+	Hazards       Hazards
 	Timeline      *timeline // nil when the history is empty
 	What          string    // this run's violation in one sentence
 	InCampaign    bool
@@ -125,7 +125,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		Run:  run, Outcome: outcome, Word: page.StatusWord(outcome), Glyph: page.Glyph(outcome), Headline: page.Clip(headline(run, verdict)),
 		Tiles:  tiles(x.Totals, events, rows, run.Faults),
 		Setup:  newSetupView(run.Setup),
-		Claims: verdict.Claims, Hazards: run.hazardResults(verdict), Excuses: usedExcuses(verdict.Properties),
+		Claims: verdict.Claims, Hazards: run.hazards(verdict), Excuses: usedExcuses(verdict.Properties),
 		Groups: newFindings(plan, verdict, run.Diagnosis, events, rows),
 		Faults: rows[:min(len(rows), maxFaultRows)], MoreFaults: max(0, len(rows)-maxFaultRows),
 		Facts: facts(run, plan), Episodes: episodeRows(run.Episodes),

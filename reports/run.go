@@ -33,6 +33,7 @@ type Run struct {
 
 	Settings []string // scenario overrides (--set) behind the plan, as path=value; nil if not recorded
 	Shrunk   bool     // the plan was changed by shrinking
+	Replayed bool     // the plan is that of an earlier run
 
 	Subject   *subject.Subject // what was tested; nil if it was not recorded
 	Setup     *target.Setup    // the settings that were in force; nil if none were read

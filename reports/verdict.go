@@ -40,6 +40,7 @@ type VerdictFile struct {
 	Command      string   `json:"command"`                 // command that reproduces the run
 	Settings     []string `json:"settings,omitzero"`       // the --set arguments of the run, or of the run that it was replayed or shrunk from
 	Shrunk       bool     `json:"shrunk,omitempty"`        // whether shrinking has changed the plan
+	Replayed     bool     `json:"replayed,omitempty"`      // whether the run is a replay of another
 	Started      string   `json:"started"`                 // when the run started
 	Elapsed      int64    `json:"elapsed"`                 // the run's wall-clock duration, in ns
 	Origin       int64    `json:"origin"`                  // time of the history's first event; subtract it from a violation's time to get the time since the start
@@ -101,11 +102,12 @@ func NewVerdictFile(run Run, verdict checker.Verdict, tally *Tally) VerdictFile 
 		Command:      run.Command,
 		Settings:     run.Settings,
 		Shrunk:       run.Shrunk,
+		Replayed:     run.Replayed,
 		Started:      run.Started,
 		Elapsed:      run.Elapsed,
 		ExactRepeat:  run.ExactRepeat,
 		Partial:      run.Partial,
-		Hazards:      verdict.Hazards,
+		Hazards:      run.hazards(verdict),
 		NotTested:    run.notTested(verdict),
 		LeftOut:      gap.Reasons(run.Skipped),
 		Omissions:    run.Omissions,

@@ -182,6 +182,7 @@ func (m *Machine) statusIsSlow() bool {
 // these the checker sees that the channels were not proven empty.
 func (m *Machine) drainTimedOut() {
 	slow := m.statusIsSlow()
+	m.fresh.isUncounted = !slow && !slices.ContainsFunc(m.drain.channels, func(c channel) bool { return c.reported })
 	if slow {
 		m.record(history.Event{Ev: history.Note, What: history.NoteSlowStatus})
 		for i := range m.drain.channels {

@@ -112,6 +112,7 @@ type Machine struct {
 	survey   *history.Survey
 	nextPoll int64
 	drain    *Emptiness // nil until the drain starts
+	fresh    freshConsumers
 }
 
 // New returns the Machine for a run. The first call of Step starts the run.
@@ -124,6 +125,7 @@ func New(c Config) *Machine {
 	m.replicas = newReplicaReading(c)
 	m.episodes = newEpisodes(c.Plan)
 	m.lossSearch = newLossSearch(c)
+	m.fresh = newFreshConsumers(c)
 	m.waits.slowStarts = c.SlowStarts
 	m.serviceState = serviceState{demands: c.Plan.Demands(), hostLimits: c.StartsAfter != nil}
 	m.adaptFaults(c)
@@ -187,6 +189,7 @@ func (m *Machine) timetable() []stage {
 		},
 		{phase: history.PhaseDrain, skip: func() bool { return !late }, enter: consumers, done: reading},
 		{phase: history.PhaseDrain, enter: m.beginDrain, done: m.drained, timeout: p.DrainWithin, onTimeout: m.drainTimedOut},
+		m.freshConsumersStage(),
 	}, stagesOf(service.AfterDrain), []stage{
 		{skip: func() bool { return p.Silence == 0 }, done: func() bool { return false }, timeout: p.Silence},
 		{phase: history.PhaseVerify, enter: m.beginVerify, done: func() bool { return m.ended(false) }},
@@ -359,6 +362,7 @@ func (m *Machine) Observe(now int64, e history.Event) {
 	}
 	m.replicas.observe(&e)
 	m.episodes.messages.Observe(&e)
+	m.fresh.observe(&e)
 	if m.drain != nil {
 		m.drain.Observe(e)
 		if m.plan.Target.Absent() && m.phase == history.PhaseDrain && m.drain.Done() { // no status poll causes a step

@@ -14,6 +14,10 @@ import (
 // MaxPlan is the maximum size of a plan file, in bytes.
 const MaxPlan = 16 << 20
 
+// maxPlanObjects is the maximum number of JSON objects in a plan. An empty one takes 3 bytes in the file, and
+// hundreds in memory.
+const maxPlanObjects = 100_000
+
 // Canonical returns the canonical encoding of the plan: JSON on one line, with sorted keys,
 // integers only, minimal escaping and a final newline. Equal plans have equal encodings.
 func (p Plan) Canonical() []byte {
@@ -66,6 +70,9 @@ func (p Plan) ShortHash() string { return p.Hash()[:16] }
 func ParsePlan(data []byte) (Plan, error) {
 	if len(data) > MaxPlan {
 		return Plan{}, fmt.Errorf("the plan has %d bytes; at most %d are allowed", len(data), MaxPlan)
+	}
+	if objects := bytes.Count(data, []byte("{")); objects > maxPlanObjects {
+		return Plan{}, fmt.Errorf("the plan has %d objects; at most %d are allowed", objects, maxPlanObjects)
 	}
 	var version struct {
 		Schema int `json:"schema"`

@@ -87,7 +87,7 @@ func TestWrongPlans(t *testing.T) {
 		{"other schema", `"schema":1`, `"schema":2`, "the plan has schema version 2, but this binary reads version 1; create the plan again with pestle plan"},
 		{"no schema", `"schema":1,`, ``, "the plan has schema version 0, but this binary reads version 1; create the plan again with pestle plan"},
 		{"unknown key", `"seed":1,`, `"seed":1,"sed":2,`, `plan: json: unknown field "sed"`},
-		{"fraction", `"chaos":40000000000`, `"chaos":40.5`, "plan: json: cannot unmarshal number 40.5 into Go struct field Phases.phases.chaos of type int64"},
+		{"fraction", `"chaos":40000000000`, `"chaos":40.5`, "plan: json: cannot unmarshal number 40.5 into Go struct field Plan.phases.chaos of type int64"},
 		{"two plans", "\n", "\n{}", "plan: invalid character '{' after top-level value"},
 
 		{"name", `"scenario":"first-light"`, `"scenario":"../x"`, `plan: scenario name "../x" must be 1 to 64 characters from a-z, 0-9 and -`},

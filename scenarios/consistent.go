@@ -60,6 +60,10 @@ func (s Scenario) choices() int64 {
 	return int64(most)
 }
 
+// maxOffered is the highest load of all producers together, in bytes per second. Their pending messages, and in
+// the simulator the brokers' disks, are in memory.
+const maxOffered = 1_000_000_000
+
 func (s Scenario) checkWorkload() error {
 	w := s.most
 	if key, why := w.invalidName(s.Target); key != "" {
@@ -85,6 +89,11 @@ func (s Scenario) checkWorkload() error {
 		}
 	}
 	p, rate := s.phases, s.file.Span("workload.producers.rate")
+	payload := s.file.Span("workload.payload")
+	if offered := int64(len(w.Producers)) * rate.Hi * (payload.Lo + payload.Hi) / 2; offered > maxOffered {
+		return s.contradiction("workload.producers.rate", "offers %d MB/s with %d producers and this payload, but the limit is %d MB/s; lower it, workload.producers.count or workload.payload",
+			offered/1e6, len(w.Producers), int64(maxOffered/1e6))
+	}
 	if can := s.acksWithin(p.WarmUpWithin, rate.Lo); p.WarmUpAcks > can {
 		return s.contradiction("phases.warm_up.acks", "is %d, but the producers (%d at %d/s) send only %d messages in %s", p.WarmUpAcks, len(w.Producers), rate.Lo, can, form.FormatDuration(p.WarmUpWithin))
 	}

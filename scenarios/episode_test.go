@@ -91,14 +91,17 @@ func TestAnyFourSeedsOfAGeneralScenarioPlanEveryHazard(t *testing.T) {
 	for _, name := range []string{"kafka", "kafka-alone", "nats", "nats-alone", "rabbitmq", "rabbitmq-classic", "redis", "nsq", "activemq"} {
 		for _, world := range []string{WorldProcess, WorldDocker} {
 			var settings []string
-			if name == "rabbitmq-classic" && world == WorldProcess {
+			if name == "rabbitmq-classic" {
 				settings = []string{"restore=power-loss"}
 			}
-			if name == "redis" && world == WorldProcess {
+			if name == "redis" {
 				settings = []string{"restore=failed-sync"}
 			}
 			if name == "kafka-alone" {
 				settings = []string{"target.settings.acks=synced"}
+			}
+			if world == WorldDocker {
+				settings = append(settings, "compose.allow=power-loss")
 			}
 			plans := plansOf(t, "targets/"+name, world, 1, seeds, settings...)
 			for first := range len(plans) - 3 {

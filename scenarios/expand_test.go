@@ -261,7 +261,7 @@ func TestFaultsThatDoNotFit(t *testing.T) {
 		{"as many as there is room for", "- {kind: kill, target: broker, times: 13, for: 1s}",
 			""},
 		{"one more", "- {kind: kill, target: broker, times: 14, for: 1s}",
-			"s.yaml:4:17: phases.chaos of 40s is too short: faults.0 (kill broker-1) needs 2s, including 1s of settling time, and does not fit between the quiet windows; make phases.chaos longer, or use fewer or shorter faults"},
+			"s.yaml:4:17: phases.chaos of 40s is too short: faults.0 (kill broker-1) needs 2s, including 1s of settling time, and does not fit between the quiet windows; make phases.chaos or phases.quiet.every longer, or use fewer or shorter faults"},
 		{"with what waits for it", "- {name: a, kind: pause, target: broker, for: 1s}\n  - {kind: kill, target: producer, for: 10s, after: {fault: a, delay: 5s}}",
 			"s.yaml:4:37: phases.quiet.every is 15s, but faults.0 (pause broker-1) needs 16s between quiet windows, including 1s of settling time; make phases.quiet.every and phases.chaos longer, shorten the fault, or set when: last on the fault"},
 	} {

@@ -93,7 +93,7 @@ func (s Scenario) checkHazardFaults() error {
 func (s Scenario) hasHazardFaults() bool { return s.mode == hazardFaults }
 
 // withHazardOmissions returns the scenario with an omission if its episodes leave faults out for
-// lack of root. That is no limit of the world, so the gate needs the policy's consent. Another
+// lack of root or of a permission. That is no limit of the world, so the gate needs the policy's consent. Another
 // omission names the faults that no episode has.
 func (s Scenario) withHazardOmissions() Scenario {
 	asRoot := s
@@ -101,6 +101,9 @@ func (s Scenario) withHazardOmissions() Scenario {
 	drawsEpisodes := s.hasEpisodes() && !s.listsEpisodes()
 	if drawsEpisodes && s.lacksRootIn(s.selectedWorld()) && asRoot.episodeSpace(s.most, nil).needsRoot() {
 		s.knownOmissions = append(slices.Clone(s.knownOmissions), forLackOfRoot())
+	}
+	if drawsEpisodes && s.lacksPermittedPowerLoss() {
+		s.knownOmissions = append(slices.Clone(s.knownOmissions), forLackOfPermission())
 	}
 	if s.hasHazardFaults() {
 		s.knownOmissions = append(slices.Clone(s.knownOmissions), omissionOfOtherFaults(s.Target))
@@ -114,6 +117,26 @@ func forLackOfRoot() Omission {
 		Reason: "Power losses, disk faults and network faults need root, so kills take their place. A kill does not test that writes are synced.",
 		Switch: "run as root",
 	}
+}
+
+func forLackOfPermission() Omission {
+	return Omission{
+		Name:   string(faults.PowerLoss),
+		Reason: "Power losses and disk faults need a privileged container, so kills take their place. A kill does not test that writes are synced.",
+		Switch: allowPowerLoss,
+	}
+}
+
+// lacksPermittedPowerLoss reports whether the episodes would cut the power if compose.allow permitted that,
+// and no omission says so yet.
+func (s Scenario) lacksPermittedPowerLoss() bool {
+	isOmitted := slices.ContainsFunc(s.knownOmissions, func(o Omission) bool { return o.Name == string(faults.PowerLoss) })
+	if isOmitted || !lacksPermission(s.selectedWorld(), s.Target, s.permitsHolder(), faults.PowerLoss) {
+		return false
+	}
+	permitted := s.episodeSpace(s.most, nil)
+	permitted.injects = append(permitted.injects, faults.PowerLoss)
+	return permitted.allowsBlow(faults.PowerLoss)
 }
 
 // isForLackOfRoot reports whether the omission stands for faults that a process without root cannot inject.

@@ -43,10 +43,7 @@ func kindsOnBrokers(p Plan) string {
 }
 
 func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
-	const (
-		ofDisk   = "cluster-power-loss directory-loss power-loss read-error sync-error write-error"
-		existing = "target: {kind: redis, running: [{address: '127.0.0.1:1'%s}]}"
-	)
+	const existing = "target: {kind: redis, running: [{address: '127.0.0.1:1'%s}]}"
 	for _, c := range []struct {
 		name, text, world string
 		root              bool
@@ -55,8 +52,8 @@ func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 		{"a simulated cluster", "target: {nodes: 3}", WorldSim, false, "disk-write-short fsync-error kill partition power-loss", ""},
 		{"one real node", "", WorldProcess, true, "disk-write-short fsync-error kill power-loss", ""},
 		{"an unsafe setting gets the same faults", "target: {durability: memory}", WorldProcess, true, "disk-write-short fsync-error kill power-loss", ""},
-		{"no root", "target: {nodes: 3}", WorldProcess, false, "kill", "cluster-power-loss connection-loss directory-loss partition power-loss read-error sync-error write-error"},
-		{"another system in Docker", "target: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, true, "kill partition", ofDisk},
+		{"no root", "target: {nodes: 3}", WorldProcess, false, "kill", ""},
+		{"another system in Docker", "target: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, true, "kill partition", ""},
 		{
 			"the same with power losses", "compose: {allow: [power-loss]}\ntarget: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, false,
 			"disk-full disk-write-short fsync-error kill partition power-loss", "",

@@ -36,10 +36,7 @@ func (p Plan) HazardScope(world string) checker.HazardScope {
 		limit("The backlog cannot be read on each replica: "+why+".", checker.HazardReplicaRead)
 	}
 	if worlds.IsSimulated(world) { // it has every fault, and only Pestle's own broker
-		if !p.Phases.ReadReplicas && t.Size() > 1 {
-			limit("The scenario does not set phases.read_replicas, and the simulator compares the brokers' states itself.", checker.HazardReplicaRead)
-		}
-		p.limitByEpisodes(limit)
+		scope.Lacks = p.lacks(world, scope.Limits)
 		return scope
 	}
 	scope.Independent = isIndependent(t)
@@ -51,7 +48,7 @@ func (p Plan) HazardScope(world string) checker.HazardScope {
 	}
 	p.limitByDocumentation(limit)
 	p.limitByWorld(world, limit)
-	p.limitByEpisodes(limit)
+	scope.Lacks = p.lacks(world, scope.Limits)
 	return scope
 }
 
@@ -74,24 +71,6 @@ func canDelay(t Target, client string) bool {
 	_, noDeferral := t.Refuses(client, target.Defer)
 	_, noRequeueDelay := t.Refuses(client, target.RequeueDelay)
 	return !noDeferral || !noRequeueDelay
-}
-
-// withoutEpisode is the limit of a hazard that only an episode would be sure to test.
-const withoutEpisode = "The plan's faults test it only by chance, if at all."
-
-// limitByEpisodes limits the hazards that release 0.8.0 did not have, unless the plan has an episode
-// for them. A gate that was green for a scenario then stays green.
-func (p Plan) limitByEpisodes(limit limiter) {
-	stopsOverBacklog := func(e Episode) bool {
-		return e.Blow == faults.Stop && (e.Queue == faults.Waiting || e.Queue == faults.Held)
-	}
-	crashesOverDelay := func(e Episode) bool { return e.Queue == faults.Delayed && checker.IsCrash(string(e.Blow)) }
-	if !slices.ContainsFunc(p.Episodes, stopsOverBacklog) {
-		limit(withoutEpisode, checker.HazardGracefulStop)
-	}
-	if !slices.ContainsFunc(p.Episodes, crashesOverDelay) {
-		limit(withoutEpisode, checker.HazardDelayedMessages)
-	}
 }
 
 // hazardsOfPowerLoss lists the hazards that need a power loss.
@@ -138,28 +117,11 @@ func whyNoBlackout(t Target) string {
 	return cmp.Or(t.WhyFragile(target.FragileBlackout), lossyIn(t, target.Blackout))
 }
 
-// limitByWorld limits the hazards that the world, the way of testing or the client cannot produce.
+// limitByWorld limits the hazards that the world or the client can never produce.
 func (p Plan) limitByWorld(world string, limit limiter) {
 	t := p.Target
-	if p.Files != nil {
-		limit(whyNoSweptPowerLoss(t), checker.HazardPowerLoss)
-		limit("The power loss of a sweep keeps the changes of directories.", checker.HazardDirectoryLoss)
-		limit("After a failed sync, a sweep takes back the writes to that file, but cuts no power.", checker.HazardSyncError)
-		limit("A sweep has no fault on a consumer, and waits for no lease.", checker.HazardRedelivery, checker.HazardLeaseExpiry)
-		limit("A sweep has few messages, and breaks no connection.", checker.HazardLargeBacklog, checker.HazardConnectionLoss)
-		limit("A sweep's failing reads do not count as this hazard.", checker.HazardReadError)
-	}
-	allowed := p.permitsHolder()
-	limit(whyNotInjected(world, t, allowed, faults.PowerLoss), hazardsOfPowerLoss()...)
-	limit(whyNotInjected(world, t, allowed, faults.DiskFull), checker.HazardWriteError)
-	limit(whyNotInjected(world, t, allowed, faults.FsyncError), checker.HazardSyncError)
-	limit(whyNotInjected(world, t, allowed, faults.DiskReadError), checker.HazardReadError)
-	hasFlood := slices.ContainsFunc(p.Episodes, func(e Episode) bool { return e.Queue == faults.Large })
-	if t.Existing() && !hasFlood {
-		limit("An existing cluster gets a large backlog only from a listed episode.", checker.HazardLargeBacklog)
-	}
-	if hasHeldDisks(world, t) {
-		p.limitByDiskFaults(limit)
+	for _, need := range diskFaultsOfHazards() {
+		limit(whyNotInjected(world, t, true, need.kind), need.hazards...)
 	}
 	if r, refused := t.Refuses("", target.PeerLinks); refused {
 		limit("Pestle cannot cut the brokers off from each other: "+r.Why+".", checker.HazardPartition)
@@ -170,25 +132,21 @@ func (p Plan) limitByWorld(world string, limit limiter) {
 	if r, refused := t.Refuses(p.Workload.Client, target.Forget); refused {
 		limit("No consumer can let a lease expire: "+r.Why+".", checker.HazardLeaseExpiry)
 	}
-	if slices.ContainsFunc(p.Omissions, isForLackOfRoot) {
-		limit("Its faults need root.", append(hazardsOfPowerLoss(), checker.HazardWriteError, checker.HazardReadError, checker.HazardPartition, checker.HazardConnectionLoss)...)
-	}
 }
 
-// limitByDiskFaults limits the hazards whose faults are in none of the plan's episodes. Containers could not
-// produce them in release 0.8.0, so a gate that was green for a scenario with its own faults stays green.
-func (p Plan) limitByDiskFaults(limit limiter) {
-	unless := func(tests func(faults.Fault) bool, hazard string) {
-		if !slices.ContainsFunc(p.Faults, func(f faults.Fault) bool { return f.Episode > 0 && tests(f) }) {
-			limit(withoutEpisode, hazard)
-		}
+// diskFault is a kind of fault with the hazards that need it.
+type diskFault struct {
+	kind    faults.Kind
+	hazards []string
+}
+
+func diskFaultsOfHazards() []diskFault {
+	return []diskFault{
+		{faults.PowerLoss, hazardsOfPowerLoss()},
+		{faults.DiskFull, []string{checker.HazardWriteError}},
+		{faults.FsyncError, []string{checker.HazardSyncError}},
+		{faults.DiskReadError, []string{checker.HazardReadError}},
 	}
-	failsWrites := func(f faults.Fault) bool { return f.Kind == faults.DiskFull || f.Kind == faults.DiskWriteShort }
-	failsSyncs := func(f faults.Fault) bool { return f.Kind == faults.FsyncError }
-	undoesDirectories := func(f faults.Fault) bool { return f.Model != "" }
-	unless(failsWrites, checker.HazardWriteError)
-	unless(failsSyncs, checker.HazardSyncError)
-	unless(undoesDirectories, checker.HazardDirectoryLoss)
 }
 
 // whyNotInjected returns a sentence if a kind of fault cannot hit the target's brokers in a world,

@@ -20,14 +20,33 @@ func TestDelayedMessagesApplyOnlyWhereAMessageCanBeDelayed(t *testing.T) {
 	}
 }
 
-func TestAPlanWithoutEpisodesNeedNotTestTheHazardsThatEpisodesBrought(t *testing.T) {
-	for _, world := range []string{WorldSim, WorldProcess} {
-		limits := Plan{Target: Target{Kind: "pestle", Nodes: 1}}.HazardScope(world).Limits
-		for _, name := range []string{checker.HazardGracefulStop, checker.HazardDelayedMessages} {
-			if limits[name] == "" {
-				t.Errorf("%s has no limit in %s", name, world)
-			}
+func TestAHazardThatAScenarioCouldTestHasNoLimit(t *testing.T) {
+	const nats = "target: {kind: nats, nodes: 3, settings: {sync_interval: always}}"
+	own := Plan{Target: Target{Kind: "pestle", Nodes: 3}}
+	for _, c := range []struct {
+		name, world, hazard string
+		plan                Plan
+		want                checker.Lack
+	}{
+		{"listed faults", WorldSim, checker.HazardGracefulStop, own, checker.Lack{Needs: checker.NeedsEpisodes, Switch: "--set faults=hazards"}},
+		{"no read of the replicas", WorldSim, checker.HazardReplicaRead, own, checker.Lack{Needs: checker.NeedsEpisodes, Switch: "--set faults=hazards"}},
+		{"no root", WorldProcess, checker.HazardPartition, hazardPlan(t, nats, WorldProcess, false), checker.Lack{Needs: checker.NeedsRoot}},
+		{
+			"no permission", WorldDocker, checker.HazardSyncError, hazardPlan(t, nats, WorldDocker, true),
+			checker.Lack{Needs: checker.NeedsPermission, Switch: "--set compose.allow=power-loss"},
+		},
+		{"only chance", WorldDocker, checker.HazardPartition, hazardPlan(t, nats, WorldDocker, true), checker.Lack{Needs: checker.NeedsSeeds}},
+	} {
+		scope := c.plan.HazardScope(c.world)
+		if got := scope.Lacks[c.hazard]; got != c.want || scope.Limits[c.hazard] != "" {
+			t.Errorf("%s: %s lacks %+v and has the limit %q, want %+v and none", c.name, c.hazard, got, scope.Limits[c.hazard], c.want)
 		}
+	}
+}
+
+func TestHazardFaultsOnTheCommandLineReplaceListedEpisodes(t *testing.T) {
+	if _, err := Parse("s.yaml", []byte("name: s\nfaults: []\nepisodes: [{blow: kill}]"), []string{"faults=hazards"}); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -38,23 +57,6 @@ func TestASystemFileCanLimitAHazard(t *testing.T) {
 		want := "The system file does not promise to survive " + name + ": by design."
 		if got := plan.HazardScope(WorldProcess).Limits[name]; got != want {
 			t.Errorf("the limit is %q, want %q", got, want)
-		}
-	}
-}
-
-func TestContainersMustTestDiskHazardsOnlyInEpisodes(t *testing.T) {
-	plan := hazardPlan(t, "compose: {allow: [power-loss]}\ntarget: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, false)
-	handwritten := plan
-	handwritten.Faults = slices.Clone(plan.Faults)
-	for i := range handwritten.Faults {
-		handwritten.Faults[i].Episode = 0
-	}
-	for _, name := range []string{checker.HazardWriteError, checker.HazardSyncError, checker.HazardDirectoryLoss} {
-		if why := plan.HazardScope(WorldDocker).Limits[name]; why != "" {
-			t.Errorf("the episodes need not test %s: %s", name, why)
-		}
-		if handwritten.HazardScope(WorldDocker).Limits[name] == "" {
-			t.Errorf("a plan without episodes must test %s", name)
 		}
 	}
 }

@@ -262,6 +262,8 @@ func withHazardFaults(s Scenario, root *form.Node, loaded Loaded) (Scenario, err
 	origin := hazardsName
 	if s.isDefault("faults") {
 		origin = defaultsName
+	} else if s.fromCommandLine("faults") {
+		origin = "--set faults=" + hazardsWord
 	}
 	list, err := form.Parse([]byte(hazardLines), form.In(origin))
 	if err != nil {

@@ -90,8 +90,12 @@ func (s Scenario) tooShortError(o *occurrence) error {
 		return s.contradiction("phases.quiet.every", "is %s, but %s needs %s between quiet windows, including %s of settling time; make phases.quiet.every and phases.chaos longer, shorten the fault, or set when: last on the fault",
 			form.FormatDuration(every), s.describe(o), form.FormatDuration(need), form.FormatDuration(faults.Settle))
 	}
-	return s.contradiction("phases.chaos", "of %s is too short: %s needs %s, including %s of settling time, and does not fit between the quiet windows; make phases.chaos longer, or use fewer or shorter faults",
-		form.FormatDuration(s.phases.Chaos), s.describe(o), form.FormatDuration(totalLength(o.holds())), form.FormatDuration(faults.Settle))
+	keys := "phases.chaos"
+	if len(s.phases.Quiet) > 0 {
+		keys += " or phases.quiet.every"
+	}
+	return s.contradiction("phases.chaos", "of %s is too short: %s needs %s, including %s of settling time, and does not fit between the quiet windows; make %s longer, or use fewer or shorter faults",
+		form.FormatDuration(s.phases.Chaos), s.describe(o), form.FormatDuration(totalLength(o.holds())), form.FormatDuration(faults.Settle), keys)
 }
 
 // placeAll schedules each fault at the time that the callback picks. It returns the

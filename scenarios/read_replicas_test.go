@@ -7,13 +7,6 @@ import (
 	"pestle/checker"
 )
 
-func TestTheSimulatorNeedsNoReadOfTheReplicas(t *testing.T) {
-	plan := Plan{Target: Target{Kind: "pestle", Nodes: 3}}
-	if plan.HazardScope(WorldSim).Limits[checker.HazardReplicaRead] == "" {
-		t.Error("hazards: all requires replica-read of a simulated run without the key")
-	}
-}
-
 func TestWhichPlansReadTheReplicas(t *testing.T) {
 	const (
 		on       = "phases: {read_replicas: on}\n"

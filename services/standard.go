@@ -68,6 +68,17 @@ func standardParts() []string {
 	}
 }
 
+// skippedPrefix begins the name of the omission of a part that standard.skip leaves out.
+const skippedPrefix = "standard-"
+
+// SkippedParts returns the names of the omissions that standard.skip can cause.
+func SkippedParts() (names []string) {
+	for _, part := range standardParts() {
+		names = append(names, skippedPrefix+part)
+	}
+	return names
+}
+
 // Has reports whether the standard faults include a part, such as StandardCalls.
 func (s *Standard) Has(part string) bool {
 	return !slices.Contains(s.Skip, part) && s.hasBasisOf(part)
@@ -142,7 +153,7 @@ func (s scenario) addStandard(p *Plan) {
 	for _, part := range v.List("standard.skip", nil) {
 		p.Standard.Skip = append(p.Standard.Skip, part)
 		p.Omissions = append(slices.Clone(p.Omissions), Omission{
-			Name: "standard-" + part, Reason: reasonForSkipped(part), Switch: "--set 'standard.skip=[]'",
+			Name: skippedPrefix + part, Reason: reasonForSkipped(part), Switch: "--set 'standard.skip=[]'",
 		})
 	}
 	hasStore := slices.ContainsFunc(p.Application.Processes, func(s Service) bool { return s.Store && !s.InMemory })

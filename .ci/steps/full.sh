@@ -61,7 +61,7 @@ search() {
 	timeout --foreground --kill-after 30 "$run_limit" \
 		"$pestle" campaign "scenarios/$name.yaml" --seeds "$seeds" --from "$first" --out "$tmp/$name" </dev/null || code=$?
 	((code == 0 || code == 3)) || return "$code"
-	echo 'targets: [{kind: pestle, seeds: 1, max_inconclusive: 5%, properties: [no-data-loss]}]' >"$tmp/search.yaml"
+	echo 'targets: [{kind: pestle, seeds: 1, max_inconclusive: 5%, hazards: [node-crash], accept: [node-crash], properties: [no-data-loss]}]' >"$tmp/search.yaml"
 	expect 0 "$pestle" gate --policy "$tmp/search.yaml" "$tmp/$name" --out "$tmp/$name-gate"
 }
 

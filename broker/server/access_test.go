@@ -159,7 +159,7 @@ func authAs(name string) string { return sized("AUTH", secretOf(name)) }
 func (w rawClient) say(commands string) string {
 	_, _ = io.WriteString(w, commands) // the read shows a failure
 	for {
-		_, data, err := gonsq.ReadUnpackedResponse(w)
+		_, data, err := gonsq.ReadUnpackedResponse(w, 0)
 		if err != nil {
 			return "closed"
 		}

@@ -37,7 +37,7 @@ CREATE TABLE run (
 	seed       INTEGER NOT NULL,  -- the unsigned 64-bit seed, stored as a signed integer
 	world      TEXT NOT NULL,
 	outcome    TEXT NOT NULL,
-	plan       TEXT NOT NULL,     -- plan hash; a standalone run adds its scheduler seed and whether it was shrunk
+	plan       TEXT NOT NULL,     -- plan hash; a standalone run adds its scheduler seed and whether it was replayed or shrunk
 	at         INTEGER NOT NULL,  -- time of the run in Unix seconds; 0 if unknown
 	version    TEXT NOT NULL,     -- version of the system under test
 	not_passed TEXT NOT NULL,     -- JSON object with the status of each property that did not pass
@@ -50,7 +50,7 @@ CREATE TABLE finding (
 	property    TEXT NOT NULL,
 	cause       TEXT NOT NULL
 ) WITHOUT ROWID;
-CREATE TABLE met ( -- assigns each failed run to its finding
+CREATE TABLE met ( -- the findings of each failed run
 	campaign    INTEGER NOT NULL,
 	scenario    TEXT NOT NULL,
 	seed        INTEGER NOT NULL,
@@ -177,15 +177,10 @@ func (a *Archive) Take(folder string) error {
 	return errors.Join(wrong...)
 }
 
-// stampOf returns a string that changes whenever an imported file does: its size and
-// modification time. For a verdict file it adds a prefix that earlier releases lacked. That
-// forces a re-import of the runs they imported, some of which have no recorded settings.
+// stampOf returns a string that changes whenever an imported file does: its size and modification time.
+// Its prefix forces a new import of what earlier releases imported, which stored one cause for each run.
 func stampOf(info fs.FileInfo) string {
-	stamp := fmt.Sprint(info.Size(), " ", info.ModTime().UnixNano())
-	if info.Name() == reports.VerdictName {
-		return "2 " + stamp
-	}
-	return stamp
+	return fmt.Sprint("3 ", info.Size(), " ", info.ModTime().UnixNano())
 }
 
 // importDir imports one directory, and reports whether it holds a campaign or a run.

@@ -195,24 +195,19 @@ func TestTake(t *testing.T) {
 	expect("a campaign without a run", "swarm --set a=b sim: 3 in 2, newest 1 of night; ongoing no-data-loss lost")
 }
 
-// Importing more runs regroups the failures, since one failure may turn out to be a side
-// effect of another.
-func TestImportRegroupsFindings(t *testing.T) {
+func TestEachCauseStaysAFindingWhateverLaterRunsShow(t *testing.T) {
 	folder := t.TempDir()
 	both := result.Record{Outcome: reports.Failed, Violations: []result.Violation{{Property: "no-data-corruption", Cause: "torn"}, {Property: "no-data-loss", Cause: "lost"}}}
 	loss := result.Record{Outcome: reports.Failed, Violations: both.Violations[1:]}
 	a := opened(t, folder)
-	for _, c := range []struct {
-		records []result.Record
-		want    string
-	}{{[]result.Record{both}, "torn"}, {[]result.Record{both, loss, loss}, "lost"}} {
-		writeCampaign(t, filepath.Join(folder, "night"), 10, c.records...)
+	for _, records := range [][]result.Record{{both}, {both, loss, loss}} {
+		writeCampaign(t, filepath.Join(folder, "night"), 10, records...)
 		if err := a.Take(folder); err != nil {
 			t.Fatal(err)
 		}
 		lines, err := a.Lines()
-		if err != nil || len(lines[0].Findings) != 1 || lines[0].Findings[0].Cause != c.want {
-			t.Errorf("after %d runs: %+v, error %v; want %s alone", len(c.records), lines, err, c.want)
+		if err != nil || len(lines[0].Findings) != 2 || lines[0].Findings[0].Met != int64(len(records)) {
+			t.Errorf("after %d runs: %+v, error %v; want both causes, and the loss in every run", len(records), lines, err)
 		}
 	}
 }

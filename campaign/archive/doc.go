@@ -27,6 +27,6 @@
 // The shards of a campaign count as one campaign, and so does a series of single runs with
 // different seeds. A run is clean if its campaign began after the last one with the finding
 // had ended, the run was conclusive, and the finding's property held in it. Repeated
-// simulations, copies of a run and shrunk runs add no evidence and are not counted. A
-// replay or a shrunk run belongs to the line of its original.
+// simulations and copies of a run add no evidence and are not counted. A replay or a shrunk
+// run is no campaign, and belongs to no line.
 package archive

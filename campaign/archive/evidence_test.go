@@ -66,15 +66,14 @@ func TestTheBoundOnTheFailureRateCountsDistinctPassedRuns(t *testing.T) {
 	}
 }
 
-func TestCopiedAndShrunkRunsAreNotCounted(t *testing.T) {
-	runs := history("... x. x. x")
+func TestCopiedRunsAreNotCounted(t *testing.T) {
+	runs := history("... x. x.")
 	for i := range runs {
 		runs[i].simulated = false
 	}
 	for i := 5; i < 7; i++ { // the third campaign holds copies of the second one's runs, as after pestle merge
 		runs[i].inputs, runs[i].part.At = runs[i-2].inputs, runs[i-2].part.At
 	}
-	runs[7].shrunk = true
 	if _, f := trackFindings(runs, nil); f[0].Met != 1 || f[0].Of != 5 {
 		t.Errorf("met in %d of %d runs, want 1 of 5", f[0].Met, f[0].Of)
 	}

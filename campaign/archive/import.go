@@ -24,9 +24,9 @@ var errNotYet = errors.New("no run has finished yet")
 // deleted.
 const unknownSettings = "(settings unknown)"
 
-// shrunkSuffix is appended to the "plan" column in the database to flag a run that was
-// minimized by shrinking.
-const shrunkSuffix = "/shrunk"
+// derivedSuffix is appended to the "plan" column in the database to flag a run that was replayed or
+// shrunk from another. No line counts such a run.
+const derivedSuffix = "/shrunk"
 
 // unknownWhole is the value of run.whole for a single run, and for a campaign that an earlier
 // release imported and whose directory is gone.
@@ -134,8 +134,8 @@ func readRun(dir string) (importedDir, error) {
 	if v.Noise != 0 {
 		t.records[0].PlanHash += fmt.Sprint("/", v.Noise)
 	}
-	if v.Shrunk {
-		t.records[0].PlanHash += shrunkSuffix
+	if v.Shrunk || v.Replayed {
+		t.records[0].PlanHash += derivedSuffix
 	}
 	return t, nil
 }
@@ -172,7 +172,7 @@ func (t importedDir) write(tx *sql.Tx, dir, stamp string) error {
 			return err
 		}
 	}
-	// New runs can change how failures are grouped into findings, so regroup from scratch.
+	// A later attempt may have replaced the result of a seed.
 	if _, err := tx.Exec("DELETE FROM met WHERE campaign = ?", id); err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ type Line struct {
 	Parts     []Part    `json:"parts"`    // one entry per campaign, oldest first
 	Findings  []Finding `json:"findings"` // sorted by state: new, ongoing, rare, resolved
 
-	Repeats  int64 `json:"repeats"`         // runs that add no evidence: duplicates and minimized versions of other runs
+	Repeats  int64 `json:"repeats"`         // runs that add no evidence: duplicates of other runs
 	Distinct int64 `json:"distinct_passed"` // passing runs, excluding repeats
 }
 
@@ -81,6 +81,8 @@ type Finding struct {
 	Last  string `json:"last"`  // directory of the latest campaign with this finding
 
 	Note string `json:"note,omitempty"` // how the scenario or the subject has changed since then
+
+	LastIsGone bool `json:"-"` // another campaign has taken the directory Last since
 }
 
 // goneBelow is the probability, in parts per million, that a finding still exists, at or
@@ -100,7 +102,7 @@ type run struct {
 	figures   *figures.Figures // nil for a run of an earlier release
 	findings  []string         // fingerprints of the run's findings
 	simulated bool
-	shrunk    bool
+	replaced  bool // a later campaign has the same directory
 	repeat    bool // the run duplicates an earlier one; see markRepeats
 	notPassed map[string]checker.Status
 }
@@ -122,9 +124,8 @@ func markRepeats(runs []run) {
 }
 
 // isSample reports whether the run counts towards failure rates. It must have a verdict and
-// must not duplicate another run. A run minimized by shrinking does not count, because it
-// was selected for failing.
-func (r run) isSample() bool { return !r.repeat && !r.shrunk && r.outcome != reports.HarnessError }
+// must not duplicate another run.
+func (r run) isSample() bool { return !r.repeat && r.outcome != reports.HarnessError }
 
 // clears reports whether the run is evidence that a violation of the property is gone.
 func (r run) clears(property string) bool {
@@ -148,7 +149,7 @@ func trackFindings(runs []run, causes map[string]checker.Cause) (parts []Part, f
 				c := causes[name]
 				at, findings = len(findings), append(findings, Finding{Fingerprint: name, Property: c.Property, Cause: c.Text, Code: c.Code, First: r.part.Dir})
 			}
-			findings[at].Last = r.part.Dir
+			findings[at].Last, findings[at].LastIsGone = r.part.Dir, r.replaced
 		}
 	}
 	addFigures(parts, runs)
@@ -196,7 +197,7 @@ func (f *Finding) classify(list []*round) {
 			}
 		}
 	}
-	if f.Met == 0 { // seen only in runs that are no samples, such as shrunk ones
+	if f.Met == 0 { // seen only in runs that are no samples
 		f.Met, f.Of = 1, f.Of+1
 	}
 	f.Still = rate.Still(f.Met, f.Of, f.Clean)
@@ -234,7 +235,7 @@ func (p Part) add(r run) Part {
 // count adds a run to the totals of l.
 func (l *Line) count(r run) {
 	l.Runs++
-	if r.repeat || r.shrunk {
+	if r.repeat {
 		l.Repeats++
 	}
 	if r.outcome == reports.Passed {
@@ -245,10 +246,13 @@ func (l *Line) count(r run) {
 	}
 }
 
+// isOriginal is the condition for a run that was neither replayed nor shrunk from another.
+const isOriginal = "plan NOT LIKE '%" + derivedSuffix + "'"
+
 // Lines returns the archived runs as series, one for each combination of scenario,
 // overrides and world. The series with the newest run comes first.
 func (a *Archive) Lines() ([]Line, error) {
-	rows, err := a.db.Query(`SELECT DISTINCT scenario, settings, world FROM run JOIN campaign ON campaign.id = run.campaign`)
+	rows, err := a.db.Query(`SELECT DISTINCT scenario, settings, world FROM run JOIN campaign ON campaign.id = run.campaign WHERE ` + isOriginal)
 	if err != nil {
 		return nil, fmt.Errorf("read the history: %w", err)
 	}
@@ -291,12 +295,13 @@ func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 			dir, pestle, version, build || plan, outcome, at, not_passed,
 			coalesce((SELECT json FROM figures WHERE figures.campaign = run.campaign AND figures.scenario = run.scenario AND figures.seed = run.seed), 'null'),
 			coalesce(subject, ''), coalesce(recipe, ''), coalesce(faults, ''),
+			EXISTS (SELECT 1 FROM campaign AS later WHERE later.dir = campaign.dir AND later.id > campaign.id),
 			(SELECT coalesce(group_concat(fingerprint), '') FROM met WHERE met.campaign = run.campaign AND met.scenario = run.scenario AND met.seed = run.seed)
 		FROM run LEFT JOIN tested USING (campaign, scenario) JOIN campaign ON campaign.id = run.campaign
 			JOIN (SELECT campaign AS of, max(at) AS newest FROM run GROUP BY campaign) ON of = run.campaign
-		WHERE scenario = ? AND settings = ? AND world = ? AND (? = 0 OR campaign = ?)
+		WHERE scenario = ? AND settings = ? AND world = ? AND (? = 0 OR campaign = ?) AND (campaign = ? OR `+isOriginal+`)
 		ORDER BY newest, campaign, at, seed`,
-		l.Scenario, l.Settings, l.World, campaign, campaign)
+		l.Scenario, l.Settings, l.World, campaign, campaign, campaign)
 	if err != nil {
 		return nil, fmt.Errorf("read the history: %w", err)
 	}
@@ -306,12 +311,12 @@ func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 	}
 	list, err := scanAll(rows, func(r *row) []any {
 		return []any{&r.campaign, &r.whole, &r.build, &r.seed, &r.part.Dir, &r.part.Pestle, &r.part.Version, &r.inputs, &r.outcome, &r.part.At, &r.statuses, &r.measured,
-			&r.tested.subject, &r.tested.recipe, &r.tested.faults, &r.met}
+			&r.tested.subject, &r.tested.recipe, &r.tested.faults, &r.replaced, &r.met}
 	})
 	var runs []run
 	for _, r := range list {
 		r.run.findings = currentFingerprints(r.met)
-		r.simulated, r.shrunk = worlds.IsSimulated(l.World), strings.HasSuffix(r.inputs, shrunkSuffix)
+		r.simulated = worlds.IsSimulated(l.World)
 		if err := errors.Join(json.Unmarshal([]byte(r.statuses), &r.notPassed), json.Unmarshal([]byte(r.measured), &r.figures)); err != nil {
 			return nil, fmt.Errorf("read a run of %s from the campaign history: %w", r.part.Dir, err)
 		}

@@ -30,7 +30,7 @@ func Summary(w io.Writer, lines []Line) error {
 			fmt.Fprintf(&b, "  it tested %s%s\n", format.Printable(l.Newest.Subject), l.otherSubjects())
 		}
 		if l.Repeats > 0 {
-			fmt.Fprintf(&b, "  not counted below: %s (replayed, shrunk or copied)\n", format.Counted(l.Repeats, "run"))
+			fmt.Fprintf(&b, "  not counted below: %s (repeated or copied)\n", format.Counted(l.Repeats, "run"))
 		}
 		if len(l.Findings) == 0 {
 			fmt.Fprintf(&b, "  %s\n", l.withoutFindings())

@@ -86,7 +86,7 @@ func (r *round) editedSince(earlier *round) bool {
 	}
 	return slices.ContainsFunc(r.runs, func(now run) bool {
 		was, ok := before[now.seed]
-		return ok && !was.shrunk && !now.shrunk && was.build == now.build && plan(was) != plan(now)
+		return ok && was.build == now.build && plan(was) != plan(now)
 	})
 }
 

@@ -66,7 +66,7 @@ type Progress struct {
 	Running      int           // runs in progress if the campaign adapts their number, or else 0
 	Failed       int64
 	Fingerprints int           // distinct failures (property and cause) seen so far
-	Findings     int           // findings into which the failed runs are grouped so far
+	Findings     int           // findings of the failed runs so far
 	PerRun       time.Duration // average time between two finished runs; 0 until a run has finished
 	Left         time.Duration // expected time until the last run or the budget ends; 0 if unknown
 	Doing        string        // current post-processing step, such as shrinking; "" while seeds are running
@@ -133,7 +133,7 @@ type fleet struct {
 	elapsed  time.Duration // time spent running seeds
 	progress Progress
 	shown    map[[3]string]bool       // failures seen so far, each as property, cause and known bug
-	smallest map[string]*result.Story // minimal reproductions, keyed by Finding.Fingerprint
+	smallest map[string]*result.Story // minimal reproductions, by keyOf their finding
 	ended    result.Ended
 
 	stopError string // the harness error that stopped the campaign
@@ -520,7 +520,7 @@ func (f *fleet) summarize() result.Campaign {
 		c.Reused = f.reused
 	}
 	for i := range c.Findings {
-		c.Findings[i].Story = f.smallest[c.Findings[i].Fingerprint]
+		c.Findings[i].Story = f.smallest[keyOf(c.Findings[i])]
 	}
 	return c
 }

@@ -109,7 +109,7 @@ func (f *fleet) preflight() (Outlook, error) {
 			o.Adapts = false
 			notes = append(notes, "runs could share "+shared+", so they run one at a time. If they do not, set --parallel.")
 		}
-		if note := s.permissionNote(f.Settings, sample); note != "" {
+		if note := s.permissionNote(sample); note != "" {
 			notes = append(notes, note)
 		}
 		ownContainers := s.inContainers() && sample.Compose == nil && scenarios.Own(sample.Target)

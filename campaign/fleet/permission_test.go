@@ -29,7 +29,7 @@ func TestACampaignNamesTheHazardsThatNeedThePermission(t *testing.T) {
 		if plans == nil {
 			t.Fatalf("%s: the scenario is invalid", name)
 		}
-		note := source.permissionNote(c.settings, plans[0])
+		note := source.permissionNote(plans[0])
 		isComplete := strings.Contains(note, ": power-loss, ") && strings.HasSuffix(note, "--set "+permit)
 		if isComplete != c.want || !c.want && note != "" {
 			t.Errorf("%s: the note is %q", name, note)

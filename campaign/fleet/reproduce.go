@@ -12,6 +12,7 @@ import (
 	"pestle/campaign/result"
 	"pestle/campaign/shrink"
 	"pestle/campaign/stored"
+	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/internal/platform"
 	"pestle/internal/worlds"
@@ -28,7 +29,7 @@ func (f *fleet) reproduceFindings(ctx context.Context) error {
 	if f.Shrink == 0 {
 		return nil
 	}
-	findings := f.summarize().Findings
+	findings := slices.DeleteFunc(f.summarize().Findings, result.Finding.IsSecondary)
 	for i, finding := range findings {
 		if ctx.Err() != nil {
 			return nil
@@ -37,14 +38,17 @@ func (f *fleet) reproduceFindings(ctx context.Context) error {
 			continue // shrinking real runs takes hours; leave that to pestle shrink
 		}
 		if finding.Shortest.Dir == "" {
-			f.smallest[finding.Fingerprint] = &result.Story{Error: "the run directory was not saved; use the reproduce command, which repeats the run and shrinks it"}
+			f.smallest[keyOf(finding)] = &result.Story{Error: "the run directory was not saved; use the reproduce command, which repeats the run and shrinks it"}
 			continue
 		}
 		doing := fmt.Sprintf("shrinking finding %d of %d (%s)", i+1, len(findings), finding.Property)
-		f.smallest[finding.Fingerprint] = f.shrinkOne(ctx, finding, doing)
+		f.smallest[keyOf(finding)] = f.shrinkOne(ctx, finding, doing)
 	}
 	return nil
 }
+
+// keyOf identifies a finding among those of its campaign.
+func keyOf(f result.Finding) string { return f.Fingerprint + f.Bug }
 
 // shrinksInSimulator reports whether a run was simulated, or its failure may show in the simulator.
 func (f *fleet) shrinksInSimulator(e result.Example) bool {
@@ -118,8 +122,8 @@ func (f *fleet) shrinkOne(ctx context.Context, finding result.Finding, doing str
 	from := finding.Shortest.Dir
 	to := from + shrunkSuffix
 	out := filepath.Join(f.Dir, to)
-	var want shrink.Fingerprint
-	want.Property, want.Cause = finding.Worst()
+	// Shrinking removes faults, which may change their class.
+	want := shrink.Fingerprint{Property: finding.Property, Cause: checker.IdentifyCause(finding.Property, finding.Code, finding.Cause).Text}
 	report, done := readShrinkReport(out, want)
 	if !done {
 		if err := os.RemoveAll(out); err != nil {

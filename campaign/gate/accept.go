@@ -6,10 +6,42 @@ import (
 
 	"pestle/campaign/result"
 	"pestle/checker"
+	"pestle/internal/form"
 	"pestle/reports"
 	"pestle/reports/subject"
+	"pestle/services"
 	"pestle/services/check"
+	"pestle/services/report"
 )
+
+func acceptKey() form.Key {
+	choices := []string{changedSubject, report.StepFaults, report.StandardBudget, check.GapLongWaits, check.GapRepeatsHidden, check.GapUnproven}
+	for _, entry := range checker.Hazards() {
+		choices = append(choices, entry.Name)
+	}
+	return form.Key{
+		Path: "targets[].accept", Shape: form.Choices, Choices: append(choices, services.SkippedParts()...),
+		About: "the gaps that do not block the gate, by the names that it prints: a hazard that was not tested; power-loss, which also covers the hazards that need root or that permission; changed-subject (the release or a program has changed since the campaign); and for a service step-faults (it got only timed faults), standard-budget (no seed has tried some standard faults), a part that standard.skip leaves out, or a promise without evidence: long-waits (the wait for a hung call was cut short), repeats-hidden (the listing cannot show a repeat) or unproven-promise (any other reason)",
+	}
+}
+
+// closeBudgetGaps removes the gap of the standard faults that were left to other seeds, if other campaigns of
+// the scenario have tried them.
+func (g *evaluator) closeBudgetGaps() {
+	for _, same := range groupParts(g.counted, part.sameAs) {
+		var records []*result.Record
+		for _, s := range same {
+			for i, r := range s.in.records {
+				if s.includes(r) {
+					records = append(records, &s.in.records[i])
+				}
+			}
+		}
+		for _, s := range same {
+			s.CloseBudgetGap(records)
+		}
+	}
+}
 
 // acceptGaps returns copies of the campaigns in which a run counts as passed if it lacks only evidence that
 // the policy does without. checkGaps reports the waiver.

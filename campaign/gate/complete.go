@@ -62,7 +62,7 @@ func (g *evaluator) checkComplete() {
 				"the campaign is incomplete: %s of %s finished", format.Number(c.Runs.Done), format.Counted(c.Planned(), "run"))
 		}
 		if doubt := s.Files.Doubt(); doubt != "" && !partial {
-			g.addResult(ruleComplete, reports.Inconclusive, "", c.Dir, c.Command, "in %s, %s", s.Name, doubt)
+			g.addResult(ruleComplete, reports.Inconclusive, "", c.Dir+" "+s.Name, c.Command, "in %s, %s", s.Name, doubt)
 		}
 		sameWhole := func(o part) bool {
 			return o.sameAs(s) && s.originDiffers(o) == "" && o.in.Shard != nil && o.in.WholeRange() == c.WholeRange()

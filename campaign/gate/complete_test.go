@@ -9,6 +9,7 @@ import (
 
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
+	"pestle/checker"
 )
 
 func decided(t *testing.T, policy string, day time.Time, campaigns ...Campaign) Decision {
@@ -76,7 +77,7 @@ func TestCampaignOfFirstRelease(t *testing.T) {
 		{"acks: 1", 0, 3, "did not record"},
 		{"latency: 1s", 0, 3, "did not record"},
 	} {
-		policy := "targets: [{kind: pestle, seeds: 2, properties: [no-data-loss], " + want.keys + "}]\n"
+		policy := "targets: [{kind: pestle, seeds: 2, properties: [no-data-loss], " + withoutHazards + ", " + want.keys + "}]\n"
 		if d := decided(t, policy, ran.AddDate(0, 0, want.daysLater), c); d.ExitCode != want.code || !strings.Contains(d.Reason, want.reason) {
 			t.Errorf("%s: exit code %d (%s), want %d (%s)", want.keys, d.ExitCode, d.Reason, want.code, want.reason)
 		}
@@ -103,6 +104,7 @@ func TestReportsForServices(t *testing.T) {
 
 // The summary has at most ten lines, and never spends one of them to hide a single check.
 func TestSummaryLength(t *testing.T) {
+	ofService := func(c *Campaign) { c.Scenarios[0].Hazards = []checker.Hazard{} }
 	faults := func(kinds ...string) string {
 		return policy + "    faults: [{kind: " + strings.Join(kinds, "}, {kind: ") + "}]\n"
 	}
@@ -111,13 +113,13 @@ func TestSummaryLength(t *testing.T) {
 		checks         int
 		want           string
 	}{
-		{policy + "    acks: 1\n", "", 5, ""},
-		{policy + "    acks: 1\n", "gate/gate.html", 5, "All checks are in gate/gate.html\n"},
+		{policy, "", 5, ""},
+		{policy, "gate/gate.html", 5, "All checks are in gate/gate.html\n"},
 		{faults("pause", "stop", "reset", "cut", "power-loss"), "", 3, "Showing 3 of these 5 checks; --out DIR writes all checks to files\n"},
 		{faults("pause", "stop", "reset", "cut", "power-loss", "wipe"), "gate/gate.html", 3, "Showing 3 of these 6 checks; all checks are in gate/gate.html\n"},
 	} {
 		var b strings.Builder
-		err := SummaryWithReport(&b, decided(t, c.policy, today, swarm()), c.report)
+		err := SummaryWithReport(&b, decided(t, c.policy, today, swarm(ofService)), c.report)
 		text := b.String()
 		if err != nil || strings.Count(text, "\n  ✓")+strings.Count(text, "\n  ?") != c.checks || !strings.Contains(text, c.want) {
 			t.Errorf("error %v; want %d checks and %q in\n%s", err, c.checks, c.want, text)

@@ -48,7 +48,7 @@ func (g *evaluator) checkControl(k Control, of []part) {
 	var expected, other []violation
 	caught := int64(0)
 	for _, s := range of {
-		caught += s.property(k.Property).Failed
+		caught += s.Property(k.Property).Failed
 		for _, v := range s.violations() {
 			if v.property == k.Property && (k.Finding == "" || checker.Covers(k.Finding, v.fingerprint)) {
 				expected = append(expected, v)

@@ -10,6 +10,7 @@ import (
 
 	"pestle/campaign/result"
 	"pestle/campaign/stored"
+	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/internal/worlds"
 	"pestle/reports"
@@ -58,17 +59,18 @@ const Schema = 1
 
 // Decision is the gate's verdict on a release.
 type Decision struct {
-	Schema    int             `json:"schema"`
-	Status    reports.Outcome `json:"status"`    // pass (green), fail (red), harness-error, or inconclusive (not enough evidence)
-	ExitCode  int             `json:"exit_code"` // 0 for pass, 1 for fail, 2 for harness-error, 3 for inconclusive
-	Reason    string          `json:"reason"`    // the most severe failed check; for a pass, the number of checks
-	Policy    string          `json:"policy"`    // path of the policy file
-	Day       string          `json:"day"`       // date of the decision, against which exceptions expire
-	Tested    []Tested        `json:"tested,omitempty"`
-	Hazards   []TargetHazards `json:"hazards,omitempty"`  // for each kind of system, the hazards that were tested and those that were not
-	Outdated  bool            `json:"outdated,omitempty"` // a scenario's file has changed since its campaign
-	Campaigns []Judged        `json:"campaigns"`
-	Results   []Result        `json:"results"` // all checks, most severe first
+	Schema        int             `json:"schema"`
+	Status        reports.Outcome `json:"status"`                   // pass (green), fail (red), harness-error, or inconclusive (not enough evidence)
+	ExitCode      int             `json:"exit_code"`                // 0 for pass, 1 for fail, 2 for harness-error, 3 for inconclusive
+	Reason        string          `json:"reason"`                   // the most severe failed check; for a pass, the number of checks
+	Policy        string          `json:"policy"`                   // path of the policy file; "" for the default policy
+	DefaultPolicy string          `json:"default_policy,omitempty"` // the policy that the gate applied because it was given none, as YAML
+	Day           string          `json:"day"`                      // date of the decision, against which exceptions expire
+	Tested        []Tested        `json:"tested,omitempty"`
+	Hazards       []TargetHazards `json:"hazards,omitempty"`  // for each kind of system, the hazards that were tested and those that were not
+	Outdated      bool            `json:"outdated,omitempty"` // a scenario's file has changed since its campaign
+	Campaigns     []Judged        `json:"campaigns"`
+	Results       []Result        `json:"results"` // all checks, most severe first
 }
 
 // Judged summarizes one campaign that the gate evaluated.
@@ -123,21 +125,31 @@ type Result struct {
 	Waived bool   `json:"waived,omitempty"`    // the check passed only because the policy allows or accepts what it found
 	Bug    string `json:"known_bug,omitempty"` // ID of the known bug that the check is about
 
+	Property  string `json:"property,omitempty"`  // for a violation, the violated property
 	Diagnosis string `json:"diagnosis,omitempty"` // for a violation, what happened in one run that has it
 	Report    string `json:"report,omitempty"`    // path of that run's page
-	Waiver    string `json:"waiver,omitempty"`    // the lines to add under the policy's key allowed, if the fix can wait
+	Waiver    string `json:"waiver,omitempty"`    // the line to add under the policy's key allowed, if the fix can wait
+	Accept    string `json:"accept,omitempty"`    // for a gap, what the policy's target needs to release without the test
 
 	Explanation *reports.Explanation `json:"explanation,omitempty"` // for a violation, what led to it in that run
 }
 
 // details returns the lines that follow a result's text, each as a label and its content.
 func (r Result) details() (lines [][2]string) {
-	for _, line := range slices.Concat([][2]string{{"cause", r.Diagnosis}}, r.Explanation.Lines(), [][2]string{{"report", r.Report}, {"next", r.Next}}) {
+	for _, line := range slices.Concat([][2]string{{"cause", r.Diagnosis}}, r.Explanation.Lines(), [][2]string{{"report", r.Report}, {"next", r.Next}, {"or", r.acceptance()}}) {
 		if line[1] != "" {
 			lines = append(lines, line)
 		}
 	}
 	return lines
+}
+
+// acceptance returns the advice for a gap that the policy may accept, or "".
+func (r Result) acceptance() string {
+	if r.Accept == "" {
+		return ""
+	}
+	return "add to the policy's target: " + r.Accept
 }
 
 // withNext returns the result's text and, on further lines, its details and its waiver.
@@ -152,7 +164,7 @@ func (r Result) withNext() string {
 	return text
 }
 
-const waiverLabel = "if the fix can wait, add under allowed: in the policy"
+const waiverLabel = "if the fix can wait, add under allowed: in the policy, with an owner and a reason"
 
 // Decide evaluates campaigns against a policy as of the given day. The time of day is
 // ignored.
@@ -160,7 +172,7 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	campaigns = p.acceptGaps(campaigns)
 	y, m, d := day.Date()
 	g := &evaluator{Policy: p, campaigns: campaigns, warnings: map[*Campaign]string{}, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}
-	decision := Decision{Schema: Schema, Policy: p.File, Day: g.day.Format(time.DateOnly), Campaigns: []Judged{}}
+	decision := Decision{Schema: Schema, Policy: p.File, DefaultPolicy: p.Text, Day: g.day.Format(time.DateOnly), Campaigns: []Judged{}}
 	for _, c := range campaigns {
 		g.checkStopped(c)
 		g.checkFinished(c)
@@ -168,6 +180,7 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 		g.checkRecords(c)
 	}
 	g.classifyScenarios()
+	g.closeBudgetGaps()
 	g.checkSubjects()
 	decision.Tested, decision.Outdated = g.listTested(), g.outdated
 	decision.Hazards = g.listHazards()
@@ -180,7 +193,9 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	g.checkScenarios()
 	g.checkFindings()
 	g.checkExceptions()
-	slices.SortStableFunc(g.results, func(a, b Result) int { return cmp.Compare(rank(a.Status), rank(b.Status)) })
+	slices.SortStableFunc(g.results, func(a, b Result) int {
+		return cmp.Or(cmp.Compare(rank(a.Status), rank(b.Status)), cmp.Compare(a.rankAsCause(), b.rankAsCause()))
+	})
 	worst := g.results[0] // never empty: each system of the policy yields a result, or its stopped campaign does
 	decision.Results, decision.Status, decision.ExitCode = g.results, worst.Status, worst.Status.ExitCode()
 	decision.Reason = worst.Subject + ": " + worst.Text
@@ -194,6 +209,17 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 // inconclusive, passed.
 func rank(o reports.Outcome) int {
 	return slices.Index([]reports.Outcome{reports.Failed, reports.HarnessError, reports.Inconclusive, reports.Passed}, o)
+}
+
+// rankAsCause orders the results of one status: lost messages, other violations, and then the rest.
+func (r Result) rankAsCause() int {
+	switch r.Property {
+	case checker.NoDataLoss:
+		return 0
+	case "":
+		return 2
+	}
+	return 1
 }
 
 // evaluator applies a policy's rules to campaigns and collects the results.

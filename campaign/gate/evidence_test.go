@@ -23,7 +23,8 @@ import (
 func runs(n int, outcome reports.Outcome, change ...func(*result.Record)) []result.Record {
 	r := result.Record{
 		Scenario: "swarm", Outcome: outcome, Judged: true, At: today.Unix(),
-		Faults: []result.FaultCount{{Kind: "kill", Planned: 1, Effective: 1}},
+		Faults:  []result.FaultCount{{Kind: "kill", Planned: 1, Effective: 1}},
+		Hazards: []checker.Hazard{crashTested},
 	}
 	measuring(1e9, 1e6)(&r)
 	if outcome == reports.Inconclusive {
@@ -69,6 +70,9 @@ func campaignOf(lists ...[]result.Record) Campaign {
 	c, _ := summarized(lists...)
 	return c
 }
+
+// withoutHazards has the keys that let a campaign pass whose hazards are not known.
+const withoutHazards = "hazards: [node-crash], accept: [node-crash]"
 
 // targetWith returns a policy that requires no-data-loss and has more keys.
 func targetWith(keys string) string {
@@ -123,7 +127,7 @@ func TestInconclusiveRunsAreNoEvidence(t *testing.T) {
 	} {
 		now, records := summarized(c.records...)
 		expect(t, name, decided(t, targetWith(c.keys), today, now), c.code, c.text)
-		expect(t, name+", of an earlier release", decided(t, targetWith(c.keys), today, ofEarlierRelease(t, now, records)), c.code, c.text)
+		expect(t, name+", of an earlier release", decided(t, targetWith(c.keys+", hazards: [node-crash]"), today, ofEarlierRelease(t, now, records)), c.code, c.text)
 	}
 }
 
@@ -155,7 +159,7 @@ func ofEarlierRelease(t *testing.T, c Campaign, records []result.Record) Campaig
 
 func TestEarlierSummaryWithoutItsRecords(t *testing.T) {
 	c := ofEarlierRelease(t, campaignOf(runs(19, reports.Passed), runs(1, reports.Inconclusive)), nil)
-	expect(t, "runs", decided(t, targetWith("seeds: 19"), today, c), 0, "checked in 19 runs")
+	expect(t, "runs", decided(t, targetWith("seeds: 19, "+withoutHazards), today, c), 0, "checked in 19 runs")
 	d := decided(t, targetWith("seeds: 19, acks: 1"), today, c)
 	if expect(t, "acks", d, 3, "0 messages"); !strings.Contains(d.Campaigns[0].Warning, "lacks its results.ndjson") {
 		t.Errorf("the warning is %q", d.Campaigns[0].Warning)
@@ -199,9 +203,9 @@ func TestAnExceptionCoversOneFingerprint(t *testing.T) {
 	} {
 		expect(t, name, decided(t, c.policy, today, c.campaign), c.code, c.text)
 	}
-	// A violation that occurs only beside a new finding is neither listed nor taken for fixed.
+	// A violation that occurs only beside a new finding is not taken for fixed.
 	d := decided(t, allow(1, crash), today, campaignOf(violating(3, loss, crash), runs(50, reports.Passed)))
-	if d.Results[0].Rule != ruleFinding || d.Results[1].Status != reports.Passed {
+	if d.Results[0].Rule != ruleFinding || d.Results[1].Rule != ruleProperty || d.Results[2].Status != reports.Passed {
 		t.Errorf("%+v", d.Results)
 	}
 }
@@ -254,7 +258,7 @@ func TestPage(t *testing.T) {
 	links := 0
 	pagetest.Alone(t, b.Bytes(), func(link string) bool { links++; return link == "./../night/report.html" })
 	text := pagetest.Text(b.String())
-	for _, want := range []string{"red 2 of 5 checks of gate.yaml did not pass", markup, "pestle run swarm --seed 1", "inconclusive in 1 of 2 runs", "Checks that passed"} {
+	for _, want := range []string{"red Data was lost (no-data-loss); 3 of 6 checks of gate.yaml did not pass", markup, "pestle run swarm --seed 1", "inconclusive in 1 of 2 runs", "Checks that passed"} {
 		if !strings.Contains(text, want) || links != 1 {
 			t.Errorf("%d links; want one, and %q in\n%s", links, want, text[strings.Index(text, "did not pass")-40:])
 		}

@@ -30,11 +30,11 @@ const unstatedOneIn = 100
 func (g *evaluator) checkFindings() {
 	for _, s := range g.counted {
 		for _, v := range s.violations() {
-			if g.standsFor(s, v) || g.allows(s.Name, v.kind) {
+			if g.allows(s.Name, v.kind) {
 				continue
 			}
 			r := Result{
-				Rule: ruleFinding, Status: reports.Failed, Subject: v.title(s.Name, v.property), File: s.File, Bug: v.bug,
+				Rule: ruleFinding, Status: reports.Failed, Subject: v.title(s.Name, v.property), File: s.File, Bug: v.bug, Property: v.property,
 				Text: fmt.Sprintf("%s, in %d of %s", v.cause, v.runs, format.Counted(s.Runs.Done-s.Runs.HarnessError, "run")),
 			}
 			s.in.pointTo(&r, v.kind, v.example)
@@ -45,32 +45,19 @@ func (g *evaluator) checkFindings() {
 			} else if known.Covers(s.Target) && !isOwnService && !isExplained && s.RecordsSubject() {
 				r.Text += "; matches no known bug"
 			}
-			r.Waiver = g.waiversBeside(s, v.kind)
+			r.Waiver = g.waiver(s.Name, v.kind)
 			g.results = append(g.results, r)
 		}
 		g.checkUncounted(s)
 	}
 }
 
-// waiversBeside returns the waivers for a violation and for those that its report stands for, which
-// would otherwise make the gate red next.
-func (g *evaluator) waiversBeside(s part, k kind) string {
-	lines := []string{g.waiver(s.Name, k)}
-	for _, v := range s.violations() {
-		line := g.waiver(s.Name, v.kind)
-		beside := v.findings[0] == k && g.standsFor(s, v)
-		isListed := slices.ContainsFunc(lines, func(listed string) bool { return strings.HasPrefix(listed, line) })
-		if beside && !g.allows(s.Name, v.kind) && !isListed {
-			lines = append(lines, line+" # in the same runs: "+format.Printable(v.cause))
-		}
+// openViolations returns the violations of some scenarios that no exception allows.
+func (g *evaluator) openViolations(of []part) (list []violation) {
+	for _, s := range of {
+		list = append(list, slices.DeleteFunc(s.violations(), func(v violation) bool { return g.allows(s.Name, v.kind) })...)
 	}
-	return strings.Join(lines, "\n")
-}
-
-// standsFor reports whether the reports of other findings stand for a violation, because it was seen
-// only beside them.
-func (g *evaluator) standsFor(s part, v violation) bool {
-	return !slices.ContainsFunc(v.findings, func(f kind) bool { return f == v.kind || f.bug != v.bug || g.allows(s.Name, f) })
+	return list
 }
 
 // uncountedFailures returns the failed runs in the campaign's directory that its totals lack.
@@ -110,7 +97,7 @@ func (g *evaluator) resultOfUncounted(s part, run result.Record, v result.Violat
 		which = "was cut off"
 	}
 	r := Result{
-		Rule: ruleFinding, Status: reports.Passed, Subject: k.title(s.Name, v.Property), File: s.File, Bug: v.Bug, Waived: g.allows(s.Name, k),
+		Rule: ruleFinding, Status: reports.Passed, Subject: k.title(s.Name, v.Property), File: s.File, Bug: v.Bug, Property: v.Property, Waived: g.allows(s.Name, k),
 		Text: fmt.Sprintf("%s, in seed %d, which %s in %s", v.Identified().Cause, run.Seed, which, s.in.Dir),
 	}
 	if !r.Waived {
@@ -158,7 +145,7 @@ func cleanRuns(parts []part, fingerprint string) (clean int64) {
 		return clean
 	}
 	for _, s := range parts {
-		clean += max(0, s.evidence.Checked[cause.Property]-s.property(cause.Property).Failed)
+		clean += max(0, s.evidence.Checked[cause.Property]-s.Property(cause.Property).Failed)
 	}
 	return clean
 }

@@ -59,6 +59,7 @@ func swarm(change ...func(*Campaign)) Campaign {
 		Command: "pestle campaign swarm --seeds 100 --out night", From: 1, Seeds: 100, Newest: "2026-12-17T03:00:00Z", Settings: []string{},
 		Scenarios: []result.Scenario{{
 			Name: "swarm", File: "scenarios/swarm.yaml", World: "sim", Target: "pestle", Acks: 5000,
+			Hazards:  reports.Hazards{crashTested},
 			Faults:   []result.FaultCount{{Kind: "kill", Planned: 60, Effective: 50}},
 			Recovery: &result.Recovery{Kind: "kill", Took: 2_000_000_000, Command: "pestle run swarm --seed 5"},
 			Figures:  &figures.Figures{},
@@ -115,7 +116,10 @@ func TestDecide(t *testing.T) {
 	whole := func(change ...func(*Campaign)) []Campaign { return []Campaign{swarm(change...)} }
 	known := func(c *Campaign) {
 		loses(3)(c)
-		c.Findings[0].AlsoSeen = []result.Symptom{{Property: checker.MessageOrdering, Cause: "swapped", Runs: 2, Scenario: "swarm", Command: "pestle run swarm --seed 8"}}
+		c.Findings = append(c.Findings, result.Finding{
+			Fingerprint: result.Fingerprint(checker.MessageOrdering, "swapped"), Property: checker.MessageOrdering, Cause: "swapped",
+			PerWhere: []result.Where{{Scenario: "swarm", Rate: rate.Of(2, 100)}}, First: result.Example{Scenario: "swarm", Command: "pestle run swarm --seed 8"},
+		})
 	}
 	for _, c := range []struct {
 		name      string
@@ -233,7 +237,7 @@ func wellFormed(t *testing.T, d Decision) {
 	}
 	seen := map[string]bool{}
 	for _, r := range report.Runs[0].Results {
-		if print := r.PartialFingerprints["primaryLocationLineHash"]; print == "" || seen[print] {
+		if print := r.PartialFingerprints["pestleCheck/v1"]; print == "" || seen[print] {
 			t.Errorf("fingerprint %q of %s is empty, or another's as well", print, *r.Message.Text)
 		} else {
 			seen[print] = true
@@ -242,7 +246,7 @@ func wellFormed(t *testing.T, d Decision) {
 	if err := xml.Unmarshal(asJUnit.Bytes(), &suites{}); err != nil {
 		t.Errorf("JUnit: %v", err)
 	}
-	if n := strings.Count(summary.String(), "\n"); n > 10 {
+	if n := strings.Count(summary.String(), "\n"); n > 13 { // ten, two for the hazards, and the default policy
 		t.Errorf("%d lines for people:\n%s", n, summary.String())
 	}
 }
@@ -256,9 +260,9 @@ func TestAllowedInAnotherScenario(t *testing.T) {
 	two.Scenarios = append(two.Scenarios, other)
 	f := &two.Findings[0]
 	f.PerWhere = append(f.PerWhere, result.Where{Scenario: "other", Rate: rate.Of(3, 100)})
-	f.AlsoSeen = []result.Symptom{{Property: checker.MessageOrdering, Cause: "swapped", Runs: 2, Scenario: "swarm", Scenarios: []string{"swarm", "other"}}}
 	p := Policy{Targets: []Target{{Kind: "pestle", Seeds: 1, Properties: []string{checker.NoDataLoss}}}}
 	swapped := result.Fingerprint(checker.MessageOrdering, "swapped")
+	two.Findings = append(two.Findings, result.Finding{Fingerprint: swapped, Property: checker.MessageOrdering, PerWhere: f.PerWhere})
 	for _, known := range [][2]string{{f.Fingerprint, "swarm"}, {f.Fingerprint, "other"}, {swapped, "swarm"}} {
 		p.Allowed = append(p.Allowed, Exception{Finding: known[0], Scenario: known[1], OneIn: 1})
 	}
@@ -375,7 +379,7 @@ func TestExceptionCoversOneClassOfFaultsOrAll(t *testing.T) {
 	f := &c.Findings[0]
 	f.Property = checker.NoLostEffects
 	f.Fingerprint = crash
-	f.AlsoSeen = []result.Symptom{{Property: f.Property, Code: plain.Code, FaultClass: "outage", Runs: 2, Scenario: "swarm"}}
+	c.Findings = append(c.Findings, result.Finding{Fingerprint: outage, Property: f.Property, PerWhere: f.PerWhere})
 	for allowed, want := range map[string]string{plain.Fingerprint: "", crash: "swarm no-lost-effects " + outage} {
 		p := Policy{Targets: []Target{{Kind: "pestle", Seeds: 1}}, Allowed: []Exception{{Finding: allowed, Scenario: "swarm", OneIn: 1}}}
 		var failed []string

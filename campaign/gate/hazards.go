@@ -1,14 +1,21 @@
 package gate
 
 import (
+	"cmp"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"pestle/campaign/result"
 	"pestle/checker"
+	"pestle/faults"
 	"pestle/internal/form"
 	"pestle/internal/format"
+	"pestle/internal/gap"
 	"pestle/reports"
+	"pestle/scenarios"
+	"pestle/systems/known"
 )
 
 // This file handles the policy key targets[].hazards.
@@ -25,55 +32,72 @@ func hazardsKey() form.Key {
 		choices = append(choices, entry.Name)
 	}
 	return form.Key{
-		Path: "targets[].hazards", Shape: form.Drawn, Choices: choices,
-		About: "the hazards that the conclusive runs must have tested: a list of names, or all. all means each hazard that applies and that the campaign's world can produce, unless the vendor disclaims it even for its recommended durable setup. It includes graceful-stop and delayed-messages only if a plan has an episode for them. whole-sweep requires a sweep with a result for every trial that files.skip does not leave out; all does not include it",
+		Path: "targets[].hazards", Shape: form.Drawn, Choices: choices, Default: allHazards,
+		About: "the hazards that the conclusive runs must have tested: a list of names, or all. all leaves out only those that the world can never produce, and those that the vendor disclaims even for its recommended durable setup. whole-sweep requires a sweep with a result for every trial that files.skip does not leave out; all does not include it",
 	}
 }
 
-// hazardsOf adds up the hazards of some scenarios. It returns nil if none has recorded any.
-func hazardsOf(of []part) (sum []checker.Hazard) {
+// hazardsOf adds up the hazards of some scenarios. It returns nil if none has recorded any. Like a violation,
+// a failure counts even in a run that is no evidence.
+func hazardsOf(of []part) reports.Hazards {
+	var sum []checker.Hazard
+	var failures reports.HazardFailures
 	for _, s := range of {
 		sum = checker.AddHazards(sum, s.evidence.Hazards)
+		failures.Add(s.HazardFailures)
 	}
-	return sum
+	return failures.Decide(sum)
 }
 
 // checkHazards requires evidence of the hazards that the policy names.
 func (g *evaluator) checkHazards(t Target, of []part) {
 	if len(t.Hazards) == 0 {
-		return
+		t.Hazards = []string{allHazards}
 	}
 	if slices.Contains(t.Hazards, wholeSweep) {
 		g.checkWholeSweep(t, of)
 		t.Hazards = slices.DeleteFunc(slices.Clone(t.Hazards), func(name string) bool { return name == wholeSweep })
-		g.checkHazards(t, of)
+	}
+	if len(t.Hazards) == 0 {
 		return
 	}
 	item := t.Kind + " hazards"
 	hazards := hazardsOf(of)
-	if hazards == nil {
+	if hazards == nil && slices.Contains(t.Hazards, allHazards) {
 		g.addResult(ruleHazard, reports.Inconclusive, t.At, item, of[0].in.afresh(), "no recent conclusive run has recorded its hazards")
 		return
+	}
+	if hazards == nil {
+		for _, name := range t.Hazards {
+			hazards = append(hazards, checker.Hazard{Name: name})
+		}
 	}
 	for _, name := range t.Hazards {
 		if name != allHazards && !slices.ContainsFunc(hazards, func(h checker.Hazard) bool { return h.Name == name }) {
 			g.addResult(ruleEvaluated, reports.Failed, t.At, t.Kind+" hazard "+name, "remove the hazard from the policy, or run a scenario to which it applies", "the hazard did not apply in any run")
 		}
 	}
-	var required, exempt []string
+	isViolated := len(g.openViolations(of)) > 0
+	var tested, exempt []string
+	var untested reports.Hazards
 	for _, h := range hazards {
 		switch {
+		case isViolated && h.Status == checker.HazardFailed:
+			g.addResult(ruleHazard, reports.Failed, t.At, t.Kind+" hazard "+h.Name, "", "failed; see the findings")
+		case isViolated && h.Status == checker.HazardSuspected:
+			g.addResult(ruleHazard, reports.Inconclusive, t.At, t.Kind+" hazard "+h.Name, "", "suspected; see the findings")
 		case !t.requires(h) && !h.Tested:
 			exempt = append(exempt, h.Name)
 		case !t.requires(h):
 		case h.Tested:
-			required = append(required, h.Name)
+			tested = append(tested, h.Name)
 		default:
-			g.reportUntested(t, h)
+			untested = append(untested, h)
 		}
 	}
-	if len(required) > 0 || len(hazards) == 0 {
-		g.addResult(ruleHazard, reports.Passed, t.At, item, "", "%s", describeRequired(required, exempt))
+	g.reportUntested(t, untested, of)
+	if len(tested) > 0 || len(hazards) == 0 {
+		g.addResult(ruleHazard, reports.Passed, t.At, item, "", "%s", describeRequired(tested, exempt))
 	}
 }
 
@@ -101,13 +125,82 @@ func (t Target) requires(h checker.Hazard) bool {
 	return slices.Contains(t.Hazards, h.Name) || h.Limit == "" && slices.Contains(t.Hazards, allHazards)
 }
 
-func (g *evaluator) reportUntested(t Target, h checker.Hazard) {
-	untested := reports.Hazards{h}.Gaps()[0]
-	next := untested.Switch
-	if next == "" {
-		next = "run a campaign in a world or with settings that allow the test, or remove the hazard from the policy"
+// gapName returns the name by which a policy accepts all hazards that lack the same as this one.
+func gapName(h checker.Hazard) string {
+	if h.Needs == checker.NeedsPermission || h.Needs == checker.NeedsRoot {
+		return string(faults.PowerLoss)
 	}
-	g.addResult(ruleHazard, reports.Inconclusive, t.At, t.Kind+" hazard "+h.Name, next, "%s", untested.Sentence())
+	return h.Name
+}
+
+func (t Target) accepts(h checker.Hazard) bool {
+	return slices.Contains(t.Accept, h.Name) || slices.Contains(t.Accept, gapName(h))
+}
+
+// reportUntested reports the required hazards that no run has tested.
+func (g *evaluator) reportUntested(t Target, untested reports.Hazards, of []part) {
+	var names []string
+	for _, h := range untested {
+		if !t.accepts(h) && !slices.Contains(names, gapName(h)) {
+			names = append(names, gapName(h))
+		}
+	}
+	for _, h := range untested {
+		sentence := reports.HazardGap(h).Sentence()
+		r := Result{Rule: ruleHazard, Status: reports.Inconclusive, At: t.At, Subject: t.Kind + " hazard " + h.Name, Text: "not tested. " + sentence}
+		if t.accepts(h) {
+			r.Status, r.Waived, r.Text = reports.Passed, true, r.Text+" The policy accepts this."
+		} else {
+			r.Next, r.Accept = stepToTest(h, of), "accept: ["+strings.Join(names, ", ")+"]"
+		}
+		g.results = append(g.results, r)
+	}
+}
+
+// stepToTest returns the command that would test a hazard, or advice if there is none.
+func stepToTest(h checker.Hazard, of []part) string {
+	of = filter(of, func(s part) bool {
+		return slices.ContainsFunc(s.Hazards, func(o checker.Hazard) bool { return o.Name == h.Name && o.Needs == h.Needs && o.Switch == h.Switch })
+	})
+	switch {
+	case h.Limit != "" || len(of) == 0:
+		return "run a campaign in a world or with settings that allow the test"
+	case h.Needs == checker.NeedsFUSE:
+		return reports.HazardGap(h).Switch
+	case h.Needs == checker.NeedsSeeds:
+		return of[len(of)-1].stepToMeetHazards(of)
+	case h.Needs == checker.NeedsRoot:
+		return "sudo " + of[0].variantCommand(h.Switch, "root")
+	}
+	return of[0].variantCommand(cmp.Or(h.Switch, "--set faults=hazards"), string(cmp.Or(h.Needs, checker.NeedsEpisodes)))
+}
+
+// stepToMeetHazards returns the step for a scenario with "faults: hazards" that has missed one.
+func (p part) stepToMeetHazards(same []part) string {
+	step := moreSeeds(same, max(defaultSeeds, p.Runs.Done))
+	for _, g := range p.tested().Gaps {
+		if g.Cause == gap.Omitted && strings.HasPrefix(g.Switch, "--set ") || slices.Contains(known.IDs(), g.Name) {
+			return step + "; if more seeds do not help, the omission " + g.Name + " has its faults"
+		}
+	}
+	return step
+}
+
+// variantCommand returns the command that runs the scenario with further arguments, in a directory beside that
+// of its campaign.
+func (p part) variantCommand(arguments, suffix string) string {
+	words := []string{"pestle campaign", format.QuotedPath(p.File), "--world", format.Quoted(p.World), "--seeds", strconv.Itoa(defaultSeeds)}
+	for _, setting := range scenarios.SealSettings(p.in.Settings) {
+		key, _, _ := strings.Cut(setting, "=")
+		if !strings.Contains(arguments, " "+key+"=") && !strings.Contains(arguments, " '"+key+"=") {
+			words = append(words, "--set", format.Quoted(setting))
+		}
+	}
+	if label := p.tested().Label; label != "" {
+		words = append(words, "--subject", format.Quoted(label))
+	}
+	words = append(words, arguments, "--out", format.QuotedPath(filepath.Clean(p.in.Dir)+"-"+suffix))
+	return strings.Join(slices.DeleteFunc(words, func(word string) bool { return word == "" }), " ")
 }
 
 func describeRequired(required, exempt []string) string {
@@ -129,20 +222,11 @@ type TargetHazards struct {
 	reports.HazardFailures
 }
 
-// Results returns the hazards, with those under which a broker failed.
-func (t TargetHazards) Results() reports.HazardResults {
-	return reports.HazardResults{Hazards: t.Hazards, Failures: t.HazardFailures}
-}
-
 // listHazards returns an entry for each kind of system that hazards apply to.
 func (g *evaluator) listHazards() (list []TargetHazards) {
 	for _, same := range groupParts(g.counted, func(a, b part) bool { return a.Target == b.Target }) {
 		if hazards := hazardsOf(same); len(hazards) > 0 {
-			t := TargetHazards{Kind: same[0].Target, Hazards: hazards}
-			for _, s := range same {
-				t.Add(s.HazardFailures)
-			}
-			list = append(list, t)
+			list = append(list, TargetHazards{Kind: same[0].Target, Hazards: hazards, HazardFailures: hazards.Failures()})
 		}
 	}
 	return list
@@ -160,7 +244,7 @@ func (d Decision) qualify(kind, names string) string {
 func (d Decision) testedHazards() string {
 	var phrases []string
 	for _, t := range d.Hazards {
-		phrases = append(phrases, d.qualify(t.Kind, t.Results().Tested()))
+		phrases = append(phrases, d.qualify(t.Kind, t.Hazards.Tested()))
 	}
 	return strings.Join(phrases, "; ")
 }

@@ -16,12 +16,13 @@ func withHazards(list ...checker.Hazard) func(*result.Record) {
 }
 
 var (
-	crashTested   = checker.Hazard{Name: checker.HazardNodeCrash, Tested: true, Count: 1}
-	crashUntested = checker.Hazard{Name: checker.HazardNodeCrash}
-	leaseTested   = checker.Hazard{Name: checker.HazardLeaseExpiry, Tested: true, Count: 1}
-	leaseUntested = checker.Hazard{Name: checker.HazardLeaseExpiry}
-	stopTested    = checker.Hazard{Name: checker.HazardGracefulStop, Tested: true, Count: 1}
-	powerLimited  = checker.Hazard{Name: checker.HazardPowerLoss, Limit: "This world has no disks."}
+	crashTested     = checker.Hazard{Name: checker.HazardNodeCrash, Tested: true, Count: 1}
+	crashUntested   = checker.Hazard{Name: checker.HazardNodeCrash}
+	leaseTested     = checker.Hazard{Name: checker.HazardLeaseExpiry, Tested: true, Count: 1}
+	leaseUntested   = checker.Hazard{Name: checker.HazardLeaseExpiry}
+	stopTested      = checker.Hazard{Name: checker.HazardGracefulStop, Tested: true, Count: 1}
+	syncUnpermitted = checker.Hazard{Name: checker.HazardSyncError, Needs: checker.NeedsPermission, Switch: "--set compose.allow=power-loss"}
+	powerLimited    = checker.Hazard{Name: checker.HazardPowerLoss, Limit: "This world has no disks."}
 )
 
 func TestAPolicyRequiresHazards(t *testing.T) {
@@ -37,15 +38,29 @@ func TestAPolicyRequiresHazards(t *testing.T) {
 		{"runs add up", "all", campaignOf(passed(crashTested, leaseUntested), passed(crashUntested, leaseTested)), 0, "2 required hazards tested"},
 		{"an inconclusive run is no evidence", "all",
 			campaignOf(passed(crashTested, leaseUntested), runs(1, reports.Inconclusive, withHazards(crashTested, leaseTested))), 3, "hazard lease-expiry"},
+		{"the policy accepts it", "all, accept: [lease-expiry]", campaignOf(passed(crashTested, leaseUntested)), 0, "The policy accepts this."},
+		{"it accepts another", "all, accept: [power-loss]", campaignOf(passed(crashTested, leaseUntested)), 3, "hazard lease-expiry"},
+		{"a permission is missing", "all", campaignOf(passed(crashTested, syncUnpermitted)), 3, "need power-loss in compose.allow"},
+		{"it accepts that", "all, accept: [power-loss]", campaignOf(passed(crashTested, syncUnpermitted)), 0, "The policy accepts this."},
 		{"all leaves out a limited hazard", "all", campaignOf(passed(crashTested, powerLimited)), 0, "not required: power-loss"},
 		{"a list requires it", "[power-loss]", campaignOf(passed(crashTested, powerLimited)), 3, "This world has no disks."},
 		{"a list requires no other", "[node-crash]", campaignOf(passed(crashTested, leaseUntested)), 0, "1 required hazard tested"},
 		{"a listed hazard does not apply", "[partition]", campaignOf(passed(crashTested)), 1, "did not apply"},
 		{"a later release has left it out", "[delayed-messages]", campaignOf(passed(crashTested, stopTested)), 1, "did not apply"},
 		{"an application has none", "all", campaignOf(passed()), 0, "no hazard applies"},
-		{"an earlier release recorded none", "all", campaignOf(runs(10, reports.Passed)), 3, "has recorded its hazards"},
+		{"an earlier release recorded none", "all", campaignOf(runs(10, reports.Passed, func(r *result.Record) { r.Hazards = nil })), 3, "has recorded its hazards"},
 	} {
 		expect(t, c.name, decided(t, targetWith("seeds: 1, hazards: "+c.hazards), today, c.campaign), c.code, c.text)
+	}
+}
+
+func TestAnUntestedHazardComesWithItsCommand(t *testing.T) {
+	c := campaignOf(runs(4, reports.Passed, withHazards(crashTested, syncUnpermitted)))
+	c.Settings = []string{"target.nodes=3", "compose.allow=[]"}
+	r := decided(t, targetWith("seeds: 4"), today, c).Results[0]
+	const want = "pestle campaign swarm --world sim --seeds 4 --set target.nodes=3 --set compose.allow=power-loss --out night-permission"
+	if r.Next != want || r.Accept != "accept: [power-loss]" {
+		t.Errorf("got %q and %q, want %q and the gap power-loss", r.Next, r.Accept, want)
 	}
 }
 
@@ -73,8 +88,8 @@ func TestAPolicyRequiresAWholeSweep(t *testing.T) {
 
 func TestEveryFormatHasTheHazards(t *testing.T) {
 	d := decided(t, targetWith("seeds: 1"), today, campaignOf(runs(3, reports.Passed, withHazards(crashTested, leaseUntested))))
-	if d.ExitCode != 0 {
-		t.Fatalf("a policy without the key is not green: %s", d.Reason)
+	if d.ExitCode != 3 {
+		t.Fatalf("a policy without the key does not require all: %s", d.Reason)
 	}
 	page := func(w io.Writer, d Decision) error { return HTML(w, d, func(string) string { return "" }) }
 	for name, write := range map[string]func(io.Writer, Decision) error{"summary": Summary, "Markdown": Markdown, "JSON": JSON, "JUnit": JUnit, "SARIF": SARIF, "HTML": page} {

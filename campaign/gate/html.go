@@ -38,7 +38,8 @@ type view struct {
 	Glyph, Headline, Faults string
 	Open, Allowed, Held     []row // checks that did not pass, exceptions in force, and the rest
 	Judged                  []judgedRow
-	Untested                subject.Subject
+	NotTested               []subject.Gap
+	Caveat                  string
 }
 
 // row is one check on the page.
@@ -50,11 +51,6 @@ type row struct {
 	Page               string // relative path of the page of the run that Diagnosis is about, or ""
 }
 
-// Waivers returns the lines of the row's waiver.
-func (r row) Waivers() []string {
-	return strings.FieldsFunc(r.Waiver, func(c rune) bool { return c == '\n' })
-}
-
 // judgedRow is one campaign on the page.
 type judgedRow struct {
 	Judged
@@ -64,13 +60,13 @@ type judgedRow struct {
 // HTML writes a decision as a self-contained page. report returns the path of a campaign's or a run's
 // report relative to the page, or "" if there is none to link to.
 func HTML(w io.Writer, d Decision, report func(dir string) string) error {
-	v := view{Look: page.NewLook(), Decision: d, Glyph: page.Glyph(string(d.Status)), Headline: format.UpperFirst(headline(d)), Faults: faultLine(d), Untested: d.untested()}
+	v := view{Look: page.NewLook(), Decision: d, Glyph: page.Glyph(string(d.Status)), Headline: format.UpperFirst(headline(d)), Faults: faultLine(d), NotTested: d.notTested(), Caveat: d.untested().Caveat()}
 	about := map[string]string{}
 	for _, rule := range Rules() {
 		about[rule.Name] = rule.About
 	}
 	for _, r := range d.Results {
-		one := row{Result: r, Glyph: page.Glyph(string(r.Status)), Word: page.StatusWord(string(r.Status)), About: about[r.Rule], IsCommand: strings.HasPrefix(r.Next, "pestle ")}
+		one := row{Result: r, Glyph: page.Glyph(string(r.Status)), Word: page.StatusWord(string(r.Status)), About: about[r.Rule], IsCommand: strings.HasPrefix(strings.TrimPrefix(r.Next, "sudo "), "pestle ")}
 		if one.URL = known.Describe(r.Bug).URL; one.URL != "" {
 			one.Text = strings.TrimSuffix(r.Text, one.URL) // the page makes it a link
 		}

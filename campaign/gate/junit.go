@@ -4,6 +4,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io"
+	"strings"
 
 	"pestle/reports"
 )
@@ -40,7 +41,7 @@ type (
 // become errors; failed checks become failures. Warnings and gaps become skipped tests, and
 // the tested hazards are the output of a passed test.
 func JUnit(w io.Writer, d Decision) error {
-	s := suite{Name: "pestle gate " + d.Policy, Tests: len(d.Results)}
+	s := suite{Name: strings.TrimSpace("pestle gate " + d.Policy), Tests: len(d.Results)}
 	for _, r := range d.Results {
 		c := junitCase{Class: r.Rule, Name: r.Subject}
 		// GitLab shows only the body, other readers only the message.

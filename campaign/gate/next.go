@@ -87,9 +87,7 @@ func (c *Campaign) pointTo(r *Result, k kind, e result.Example) {
 func (c *Campaign) exactOr(dir string, k kind) string {
 	for _, f := range c.Findings {
 		isExample := dir == f.First.Dir || dir == f.Shortest.Dir
-		shrunkFor, _ := f.Worst()
-		sameViolation := f.Fingerprint == k.fingerprint && shrunkFor == f.Property
-		if !isExample || !sameViolation || f.Story == nil || f.Story.Simulation == nil {
+		if !isExample || f.Fingerprint != k.fingerprint || f.Story == nil || f.Story.Simulation == nil {
 			continue
 		}
 		if filepath.IsLocal(f.Story.Dir) && stored.IsRunDir(filepath.Join(c.Dir, f.Story.Dir)) {
@@ -99,6 +97,12 @@ func (c *Campaign) exactOr(dir string, k kind) string {
 	return dir
 }
 
+// The words in a printed waiver that the user must replace.
+const (
+	ownerPlaceholder  = "NAME"
+	reasonPlaceholder = "WHY"
+)
+
 // waiver returns the entry of the policy's list of exceptions that allows a violation. It has no
 // rate, because a few runs cannot measure one.
 func (g *evaluator) waiver(scenario string, k kind) string {
@@ -107,7 +111,8 @@ func (g *evaluator) waiver(scenario string, k kind) string {
 	if k.bug != "" {
 		what = "bug: " + k.bug
 	}
-	return fmt.Sprintf("- {scenario: %s, %s, until: %s, owner: NAME, reason: WHY}", format.Printable(scenario), format.Printable(what), g.day.AddDate(0, 0, days).Format(time.DateOnly))
+	return fmt.Sprintf("- {scenario: %s, %s, until: %s, owner: %s, reason: %s}",
+		format.Printable(scenario), format.Printable(what), g.day.AddDate(0, 0, days).Format(time.DateOnly), ownerPlaceholder, reasonPlaceholder)
 }
 
 // afresh returns the step that runs a campaign again without its results.

@@ -25,11 +25,16 @@ func TestThePrintedWaiverMakesTheGateGreenAndOutlastsCleanRuns(t *testing.T) {
 		r[0].Outcome = reports.Failed
 		r[0].Violations = []result.Violation{{Property: checker.NoDataLoss, Code: "acked-message-lost", Detail: "order 7 is gone"}, {Property: checker.ComesBack, Code: "broker-crashed"}}
 	})
-	red := decideOn(t, "", failing).Results[0]
+	results := decideOn(t, "", failing).Results
+	red := results[0]
 	if red.Diagnosis != "order 7 is gone" {
 		t.Errorf("the diagnosis is %q", red.Diagnosis)
 	}
-	allowed := "allowed:\n" + red.Waiver
+	fill := strings.NewReplacer("NAME", "qa", "WHY", "known")
+	if d := decideOn(t, "allowed:\n"+fill.Replace(results[1].Waiver), failing); d.Status != reports.Failed {
+		t.Errorf("the waiver of the crash also allows the loss: %s", d.Reason)
+	}
+	allowed := "allowed:\n" + fill.Replace(red.Waiver+"\n"+results[1].Waiver)
 	if d := decideOn(t, allowed, failing); d.Status != reports.Passed {
 		t.Errorf("with the waiver %s: %s", red.Waiver, d.Reason)
 	}

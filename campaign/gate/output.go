@@ -1,11 +1,13 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
+	"pestle/checker"
 	"pestle/internal/document"
 	"pestle/internal/format"
 	"pestle/reports"
@@ -46,10 +48,7 @@ func (r Result) lines() string {
 		text += fmt.Sprintf("    %s: %s\n", line[0], format.Printable(line[1]))
 	}
 	if r.Waiver != "" {
-		text += "    " + waiverLabel + "\n"
-	}
-	for entry := range strings.Lines(r.Waiver) {
-		text += "      " + format.Printable(strings.TrimSpace(entry)) + "\n"
+		text += "    " + waiverLabel + "\n      " + format.Printable(r.Waiver) + "\n"
 	}
 	return text
 }
@@ -89,10 +88,24 @@ func headline(d Decision) string {
 		}
 	}
 	if wrong == 0 {
-		return fmt.Sprintf("all %d checks of %s passed (%s)%s", len(d.Results), d.Policy, format.Counted(runs, "run"), d.reservations())
+		return fmt.Sprintf("all %d checks of %s passed (%s)%s", len(d.Results), d.PolicyName(), format.Counted(runs, "run"), d.reservations())
 	}
-	return fmt.Sprintf("%d of %d checks of %s did not pass (%s)", wrong, len(d.Results), d.Policy, format.Counted(runs, "run"))
+	violated := ""
+	if worst := d.Results[0]; worst.Status == reports.Failed && worst.Property != "" {
+		violated = describeViolated(worst.Property) + "; "
+	}
+	return violated + fmt.Sprintf("%d of %d checks of %s did not pass (%s)", wrong, len(d.Results), d.PolicyName(), format.Counted(runs, "run"))
 }
+
+func describeViolated(property string) string {
+	if property == checker.NoDataLoss {
+		return "data was lost (no-data-loss)"
+	}
+	return "the property " + property + " is violated"
+}
+
+// PolicyName returns the path of the policy, or words for the default one.
+func (d Decision) PolicyName() string { return cmp.Or(d.Policy, "the default policy") }
 
 // waivers returns the checks that passed only by the policy's permission.
 func (d Decision) waivers() []Result {
@@ -155,6 +168,9 @@ func SummaryWithReport(w io.Writer, d Decision, report string) error {
 		where = "all checks are in " + format.Printable(report)
 	}
 	room := summaryLines - strings.Count(b.String(), "\n")
+	if d.DefaultPolicy != "" {
+		room++
+	}
 	if d.Status != reports.Passed && d.testedHazards() != "" {
 		const hazardLines = 2 // they must not push a finding off the screen
 		room += hazardLines
@@ -217,6 +233,9 @@ func markdownResult(r Result) string {
 	}
 	if r.Report != "" {
 		text += " " + page.MarkdownCodeCell(r.Report)
+	}
+	if r.Accept != "" {
+		text += " To release without it, write " + page.MarkdownCodeCell(r.Accept) + "."
 	}
 	return text
 }

@@ -35,15 +35,6 @@ func (p part) label() string {
 	return label
 }
 
-// property returns the scenario's verdict counts for a property.
-func (p part) property(slug string) result.Property {
-	i := slices.IndexFunc(p.Properties, func(p result.Property) bool { return p.Slug == slug })
-	if i < 0 {
-		return result.Property{Slug: slug}
-	}
-	return p.Properties[i]
-}
-
 // kind identifies violations by their fingerprint, and by the known bug that they match, if any.
 type kind struct{ fingerprint, bug string }
 
@@ -51,39 +42,16 @@ type kind struct{ fingerprint, bug string }
 type violation struct {
 	kind
 	property, cause string
-	runs            int64 // at most this many runs showed it
+	runs            int64
 	example         result.Example
-
-	// findings has the findings under which the campaign lists the
-	// violation. It includes the violation's own if that is a finding.
-	findings []kind
 }
 
-// violations returns every distinct violation of the scenario, whether the campaign lists it
-// as a finding or as seen beside one.
+// violations returns the campaign's findings that occurred in the scenario.
 func (p part) violations() (list []violation) {
-	add := func(v violation, finding kind) {
-		i := slices.IndexFunc(list, func(o violation) bool { return o.kind == v.kind })
-		if i < 0 {
-			i, list = len(list), append(list, v)
-		} else {
-			list[i].runs += v.runs
-		}
-		list[i].findings = append(list[i].findings, finding)
-	}
 	for _, f := range p.in.Findings {
-		i := slices.IndexFunc(f.PerWhere, func(w result.Where) bool { return w.Scenario == p.Name })
-		if i < 0 {
-			continue
-		}
-		finding, runs := kind{checker.CurrentFingerprint(f.Fingerprint), f.Bug}, f.PerWhere[i].Rate.K
-		add(violation{kind: finding, property: f.Property, cause: f.Cause, runs: runs, example: p.exampleOf(f)}, finding)
-		for _, s := range f.AlsoSeen {
-			// Earlier releases did not list the scenarios, so it may have been in any.
-			if s.Scenarios == nil || slices.Contains(s.Scenarios, p.Name) {
-				fingerprint := checker.IdentifyCause(s.Property, s.Code, s.Cause).After(s.FaultClass).Fingerprint
-				add(violation{kind: kind{fingerprint, s.Bug}, property: s.Property, cause: s.Cause, runs: min(s.Runs, runs), example: p.exampleOfSymptom(s)}, finding)
-			}
+		if i := slices.IndexFunc(f.PerWhere, func(w result.Where) bool { return w.Scenario == p.Name }); i >= 0 {
+			k := kind{checker.CurrentFingerprint(f.Fingerprint), f.Bug}
+			list = append(list, violation{kind: k, property: f.Property, cause: f.Cause, runs: f.PerWhere[i].Rate.K, example: p.exampleOf(f)})
 		}
 	}
 	return list
@@ -95,23 +63,6 @@ func (p part) exampleOf(f result.Finding) result.Example {
 		return f.Shortest
 	}
 	return f.First
-}
-
-// exampleOfSymptom returns the first run with a violation that was seen beside a finding.
-func (p part) exampleOfSymptom(s result.Symptom) result.Example {
-	e := result.Example{Scenario: s.Scenario, Command: s.Command}
-	for _, r := range p.in.records {
-		if r.Scenario != s.Scenario || r.Seed != s.Seed {
-			continue
-		}
-		e.Dir = r.Dir
-		for _, v := range r.Violations {
-			if v.Property == s.Property && v.Code == s.Code {
-				e.Explanation = v.Explanation
-			}
-		}
-	}
-	return e
 }
 
 // runsWith returns the number of runs that showed a violation, given by its fingerprint or by

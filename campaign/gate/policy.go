@@ -2,6 +2,7 @@ package gate
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -9,15 +10,14 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/internal/form"
-	"pestle/services/check"
-	"pestle/services/report"
 	"pestle/systems/known"
 	"pestle/systems/target"
 )
 
 // Policy is a policy file. Positions (At) are file:line:column.
 type Policy struct {
-	File    string
+	File    string // "" for the default policy
+	Text    string // the default policy as YAML; "" for a file
 	MaxAge  int    // maximum age of a run that counts, in days
 	Subject string // label that the campaigns must have; "" for any
 	Targets []Target
@@ -42,7 +42,7 @@ type Target struct {
 
 	Version   string   // release that every run must have tested, or its first numbers; "" for any
 	Scenarios []string // names of the scenarios that must have run
-	Hazards   []string // names of the hazards that must have been tested; "all" stands for each that has no limit
+	Hazards   []string // names of the hazards that must have been tested; "all" stands for each that has no limit, and none means "all"
 	Accept    []string // gaps and changes that do not block the gate
 }
 
@@ -115,7 +115,7 @@ func Keys() form.Table {
 		{Path: "targets[].version", Shape: form.Text, Hi: 100, About: "the release that every run must have tested, before or after an upgrade, in quotes; 7.0 matches 7.0.15"},
 		{Path: "targets[].scenarios", Shape: form.Slugs, Hi: 1000, About: "names of the scenarios that must each have a recent conclusive run"},
 		hazardsKey(),
-		{Path: "targets[].accept", Shape: form.Choices, Choices: []string{string(faults.PowerLoss), report.StepFaults, changedSubject, check.GapLongWaits, check.GapRepeatsHidden, check.GapUnproven}, About: "what does not block the gate: power-loss (kills took its place), step-faults (an application got only timed faults in place of faults: standard), changed-subject (the release or a program has changed since the campaign), or a promise without evidence: long-waits (the wait for a hung call was cut short), repeats-hidden (the listing cannot show a repeat) or unproven-promise (any other reason)"},
+		acceptKey(),
 		{Path: "targets[].seeds", Shape: form.Number, Lo: 1, Hi: million, Default: "100", About: "minimum number of conclusive runs that checked each of these properties"},
 		{Path: "targets[].max_inconclusive", Shape: form.Percent, Lo: 0, Hi: permille, Default: "10%", About: "maximum share of inconclusive runs in each scenario; such runs never count towards a minimum"},
 		{Path: "targets[].acks", Shape: form.Number, Lo: 0, Hi: million * million, Default: "0", About: "minimum number of acknowledged messages, summed over the conclusive runs"},
@@ -240,6 +240,11 @@ func bindException(v form.Values, at string) (Exception, error) {
 	if err := checkFingerprint(v, at+".finding"); err != nil && e.Bug == "" {
 		return e, err
 	}
+	for _, key := range []string{at + ".owner", at + ".reason"} {
+		if isPlaceholder(v.Text(key)) {
+			return e, v.Contradiction(key, "is the placeholder %q; an exception must say who fixes the finding, and why that can wait", v.Text(key))
+		}
+	}
 	until := v.Text(at + ".until")
 	if until == untilFixed {
 		return e, nil
@@ -249,6 +254,12 @@ func bindException(v form.Values, at string) (Exception, error) {
 		return e, v.Contradiction(at+".until", "is %q; it must be a date such as 2027-01-31, or %s", until, untilFixed)
 	}
 	return e, nil
+}
+
+// isPlaceholder reports whether a text only stands in for one that is yet to be written.
+func isPlaceholder(text string) bool {
+	word := strings.ToUpper(strings.Trim(text, " <>[].?-_…"))
+	return slices.Contains([]string{"", ownerPlaceholder, reasonPlaceholder, "TODO", "TBD"}, word)
 }
 
 // lines returns the line range of a policy entry, such as "lines 12 to 17".

@@ -24,7 +24,7 @@ func (d Decision) remarks() (list []Result) {
 		}
 	}
 	for _, t := range d.Hazards {
-		list = append(list, Result{Rule: ruleHazard, Status: reports.Passed, Subject: t.Kind + " hazards tested", Text: t.Results().Tested()})
+		list = append(list, Result{Rule: ruleHazard, Status: reports.Passed, Subject: t.Kind + " hazards tested", Text: t.Hazards.Tested()})
 	}
 	for _, gap := range d.notTested() {
 		list = append(list, Result{Rule: ruleNotTested, Status: reports.Passed, Subject: gap.Name + " not tested", Text: gap.Sentence(), Next: gap.Switch})

@@ -15,6 +15,7 @@ const (
 	ruleSubject      = "subject"
 	ruleScenario     = "scenario"
 	ruleReplaced     = "replaced-fault"
+	ruleStandard     = "standard-faults"
 	rulePromise      = "promise"
 	ruleWarning      = "warning"
 	ruleNotTested    = "not-tested"
@@ -46,7 +47,7 @@ func Rules() []Rule {
 		{ruleReplaced, "A fault may be replaced by a weaker one only if the policy accepts that."},
 		{ruleSeeds, "There must be enough conclusive runs within max_age_days. A repeated deterministic run, or a copy of a run, counts once."},
 		{ruleInconclusive, "The share of inconclusive runs of a scenario must not exceed max_inconclusive."},
-		{ruleProperty, "A required property must have a conclusive result in enough runs."},
+		{ruleProperty, "A required property must have a conclusive result in enough runs, and no violation that the policy does not allow."},
 		{ruleExposure, "The system must have been exposed to enough messages and faults."},
 		{ruleRecovery, "After the start of a fault, no producer may wait longer than the policy's limit."},
 		{ruleLatency, "The p99 latency of messages under faults must stay within the policy's limit."},
@@ -56,7 +57,8 @@ func Rules() []Rule {
 		{ruleOutgrown, "A known finding must not occur more often than its exception allows."},
 		{ruleUnneeded, "An exception must be deleted once its finding is gone."},
 		{rulePromise, "Each promise of an application must have evidence in every run, unless the policy accepts the gap."},
-		{ruleHazard, "Each hazard that the policy requires must have been tested in a conclusive run."},
+		{ruleStandard, "Some seed must have tried each standard fault of a service, unless the policy accepts the gap."},
+		{ruleHazard, "Each hazard that the policy requires must have been tested in a conclusive run, unless the policy accepts the gap."},
 		{ruleWarning, "A run or campaign has a warning. This blocks nothing, and is a skipped test in JUnit and a note in SARIF."},
 		{ruleNotTested, "Something was not tested. This blocks nothing by itself, and is a skipped test in JUnit and a note in SARIF."},
 	}

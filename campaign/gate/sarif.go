@@ -10,6 +10,7 @@ import (
 
 	"github.com/owenrumney/go-sarif/v3/pkg/report/v210/sarif"
 
+	"pestle/campaign/result"
 	"pestle/reports"
 	"pestle/reports/page"
 )
@@ -21,7 +22,7 @@ func SARIF(w io.Writer, d Decision) error {
 	run := sarif.NewRun().WithTool(sarif.NewTool().WithDriver(sarif.NewToolComponent().WithName("Pestle")))
 	for _, r := range Rules() {
 		run.AddRule(r.Name).WithName(r.Name).WithDescription(r.About).
-			WithShortDescription(sarif.NewMultiformatMessageString().WithText(r.About))
+			WithFullDescription(sarif.NewMultiformatMessageString().WithText(r.About))
 	}
 	open := slices.DeleteFunc(slices.Clone(d.Results), func(r Result) bool { return r.Status == reports.Passed })
 	for _, r := range append(open, d.remarks()...) {
@@ -34,7 +35,7 @@ func SARIF(w io.Writer, d Decision) error {
 		}
 		file, from := place(d, r)
 		run.CreateResultForRule(r.Rule).WithLevel(level).WithMessage(sarif.NewTextMessage(r.withNext())).
-			WithPartialFingerprints(map[string]string{"primaryLocationLineHash": r.Identity() + ":1"}). // GitHub matches results by this key
+			WithPartialFingerprints(map[string]string{"pestleCheck/v1": r.Identity()}). // GitHub adds a hash of the line itself
 			AddLocation(sarif.NewLocationWithPhysicalLocation(sarif.NewPhysicalLocation().
 				WithArtifactLocation(sarif.NewSimpleArtifactLocation(file)).
 				WithRegion(sarif.NewSimpleRegion(from, from))))
@@ -53,10 +54,13 @@ func (r Result) Identity() string {
 }
 
 // place returns the URI and line at which a scanner shows a result: the scenario file if
-// there is one, otherwise the policy.
+// there is one, otherwise the policy, or without one the first campaign.
 func place(d Decision, r Result) (string, int) {
 	if filepath.Ext(r.File) != "" {
 		return page.Link(r.File), 1
+	}
+	if d.Policy == "" && len(d.Campaigns) > 0 {
+		return page.Link(filepath.Join(d.Campaigns[0].Dir, result.Name)), 1
 	}
 	return page.Link(d.Policy), max(1, line(r.At))
 }

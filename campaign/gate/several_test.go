@@ -10,6 +10,7 @@ import (
 	"pestle/campaign/fleet"
 	"pestle/campaign/result"
 	"pestle/campaign/stored"
+	"pestle/checker"
 )
 
 func from(seed uint64) func(*Campaign) { return func(c *Campaign) { c.From = seed } }
@@ -61,6 +62,7 @@ func TestCampaignsOfDifferentBuilds(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.Schema = result.Schema
+		c.Scenarios[0].Hazards[0].Status = checker.HazardTested // as this release writes it
 		if err := result.Write(dir, c.Campaign); err != nil {
 			t.Fatal(err)
 		}

@@ -14,6 +14,8 @@ import (
 	"pestle/internal/gap"
 	"pestle/reports"
 	"pestle/reports/subject"
+	"pestle/services"
+	"pestle/services/report"
 )
 
 // This file checks that the campaigns tested what is to be released.
@@ -179,15 +181,23 @@ func (g *evaluator) checkDrift(t Target, s part) {
 	}
 }
 
-// checkGaps reports each fault that a weaker one replaced, and each promise without evidence.
+// checkGaps reports each fault that a weaker one replaced, the standard faults that no seed has
+// tried, and each promise without evidence.
 func (g *evaluator) checkGaps(t Target, of []part) {
 	var all subject.Subject
 	for _, s := range of {
 		all.AddGaps(s.tested().Gaps...)
 	}
 	for _, one := range all.Gaps {
+		if one.Name == report.StandardBudget {
+			one.Switch = moreSeeds(of, totalRuns(of).Done)
+		}
 		if one.Level() == gap.BlocksGate {
 			g.blockUnlessAccepted(t, one.Name, ruleReplaced, t.Kind+" without "+one.Name, one.Switch, one.Sentence())
+		}
+		isUntried := one.Name == report.StandardBudget || slices.Contains(services.SkippedParts(), one.Name)
+		if isUntried {
+			g.blockUnlessAccepted(t, one.Name, ruleStandard, t.Kind+" "+one.Name, one.Switch, one.Sentence())
 		}
 		if one.Unproven { // any other inconclusive run counts towards max_inconclusive
 			g.blockUnlessAccepted(t, one.Name, rulePromise, t.Kind+" "+one.Name, one.Switch, one.Sentence())
@@ -201,5 +211,6 @@ func (g *evaluator) blockUnlessAccepted(t Target, name, rule, item, remedy, sent
 		g.results[len(g.results)-1].Waived = true
 		return
 	}
-	g.addResult(rule, reports.Inconclusive, t.At, item, fmt.Sprintf("%s; or add accept: [%s] to the policy's target", remedy, name), "%s", sentence)
+	g.addResult(rule, reports.Inconclusive, t.At, item, remedy, "%s", sentence)
+	g.results[len(g.results)-1].Accept = "accept: [" + name + "]"
 }

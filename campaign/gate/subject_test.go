@@ -21,7 +21,7 @@ func natsCampaign(from uint64, change func(*subject.Subject, []result.Record)) C
 	for seed := from; seed < from+4; seed++ {
 		records = append(records, result.Record{
 			Scenario: "orders", Seed: seed, Outcome: reports.Passed, Judged: true, At: today.Unix(), PlanHash: fmt.Sprint(seed),
-			FaultsByRole: map[string]int64{"kill on producer": 1},
+			FaultsByRole: map[string]int64{"kill on producer": 1}, Hazards: []checker.Hazard{},
 		})
 	}
 	if change != nil {
@@ -71,7 +71,7 @@ func TestTheGateKnowsWhatWasTested(t *testing.T) {
 		{"seeds: 4", "subject: abd", plain, 1, "but abd is required"},
 		{"seeds: 4, scenarios: [deleted]", "", plain, 3, "scenario deleted"},
 		{"seeds: 4, faults: [{kind: kill, role: broker}]", "", plain, 3, "kill on broker: took effect 0 times"},
-		{"seeds: 4", "", replaced, 3, "run as root; or add accept: [power-loss]"},
+		{"seeds: 4", "", replaced, 3, "run as root\n    or: add to the policy's target: accept: [power-loss]"},
 		{"seeds: 4, accept: [power-loss]", "", replaced, 0, "with 1 waiver"},
 		{"seeds: 4, accept: [step-faults]", "", replaced, 3, "Not tested: step-faults, power-loss"},
 		{"seeds: 4", "", aged, 3, "1 run older than"},

@@ -90,13 +90,13 @@ func (g *evaluator) checkInconclusive(t Target, of []part) {
 }
 
 // checkProperty requires a minimum number of conclusive runs that checked a property.
-// Violations are reported separately, by checkFindings.
+// It fails if the property has a violation that no exception allows.
 func (g *evaluator) checkProperty(t Target, slug string, of []part, wanted int64) {
 	subject := t.Kind + " " + slug
 	var checked, failed, applicable int64
 	why := ""
 	for _, s := range of {
-		p := s.property(slug)
+		p := s.Property(slug)
 		checked += s.evidence.Checked[slug]
 		failed += p.Failed
 		applicable += p.Passed + p.Failed + p.Inconclusive
@@ -111,8 +111,12 @@ func (g *evaluator) checkProperty(t Target, slug string, of []part, wanted int64
 		return
 	}
 	text := fmt.Sprintf("checked in %s (minimum %s)", format.Counted(checked, "run"), format.Number(wanted))
+	if slices.ContainsFunc(g.openViolations(of), func(v violation) bool { return v.property == slug }) {
+		g.addResult(ruleProperty, reports.Failed, t.At, subject, "", "violated in %s; see the findings", format.Counted(failed, "run"))
+		return
+	}
 	if failed > 0 {
-		text += fmt.Sprintf("; violated in %s, see the findings", format.Counted(failed, "run"))
+		text += fmt.Sprintf("; violated in %s, which the policy allows", format.Counted(failed, "run"))
 	}
 	if _, others := countRuns(of); checked < wanted && applicable > checked && others == "" {
 		text += fmt.Sprintf("; inconclusive in %s%s", format.Counted(applicable-checked, "run"), why)

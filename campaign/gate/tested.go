@@ -9,6 +9,7 @@ import (
 	"pestle/campaign/result"
 	"pestle/internal/format"
 	"pestle/internal/gap"
+	"pestle/reports"
 	"pestle/reports/page"
 	"pestle/reports/subject"
 )
@@ -106,7 +107,8 @@ func (d Decision) untested() (all subject.Subject) {
 // notTested returns the hazards that were not tested, and then the other gaps.
 func (d Decision) notTested() (gaps []subject.Gap) {
 	for _, t := range d.Hazards {
-		for _, g := range t.Results().Others().Gaps() {
+		for _, h := range t.Hazards.Untested() {
+			g := reports.HazardGap(h)
 			g.Name = d.qualify(t.Kind, g.Name)
 			gaps = append(gaps, g)
 		}
@@ -132,7 +134,7 @@ func (d Decision) warnings() (list []string) {
 	return list
 }
 
-// printTested prints what was tested and what was not, in at most four lines, and the warnings of passed runs.
+// printTested prints what was tested and what was not, in at most five lines, and the warnings of passed runs.
 func printTested(b *strings.Builder, d Decision) {
 	const shown = 3
 	var tested, gaps []string
@@ -148,7 +150,7 @@ func printTested(b *strings.Builder, d Decision) {
 		}
 		gaps = append(gaps, g.Name)
 	}
-	for _, line := range [][2]string{{"Tested: ", strings.Join(tested, "; ")}, {"Hazards tested: ", d.testedHazards()}, {"Not tested: ", strings.Join(gaps, ", ")}, {"", d.untested().Caveat()}} {
+	for _, line := range [][2]string{{"Policy: ", d.DefaultPolicy}, {"Tested: ", strings.Join(tested, "; ")}, {"Hazards tested: ", d.testedHazards()}, {"Not tested: ", strings.Join(gaps, ", ")}, {"", d.untested().Caveat()}} {
 		if line[1] != "" {
 			fmt.Fprintf(b, "%s%s\n", line[0], format.Printable(line[1]))
 		}
@@ -161,6 +163,9 @@ func printTested(b *strings.Builder, d Decision) {
 func markdownTested(b *strings.Builder, d Decision) {
 	if len(d.Tested) == 0 {
 		return
+	}
+	if d.DefaultPolicy != "" {
+		fmt.Fprintf(b, "**Policy:** %s\n\n", page.MarkdownCodeCell(d.DefaultPolicy))
 	}
 	b.WriteString("| tested | scenario | settings | overrides | runs |\n|---|---|---|---|---|\n")
 	for _, t := range d.Tested {

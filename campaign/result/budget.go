@@ -7,22 +7,22 @@ import (
 	"pestle/services/report"
 )
 
-// closeBudgetGaps removes the budget's gap from each scenario whose seeds have together tried all faults.
-func (s *summary) closeBudgetGaps(list []Scenario) {
-	isBudget := func(g subject.Gap) bool { return g.Name == report.StandardBudget }
-	for _, scenario := range list {
-		if scenario.Subject != nil && s.triedAllFaults(scenario.Name) {
-			scenario.Subject.Gaps = slices.DeleteFunc(slices.Clone(scenario.Subject.Gaps), isBudget)
-		}
+// CloseBudgetGap removes the budget's gap if some runs have together tried all faults of the scenario.
+func (s *Scenario) CloseBudgetGap(records []*Record) {
+	if s.Subject == nil || !triedAllFaults(s.Name, records) {
+		return
 	}
+	closed := *s.Subject
+	closed.Gaps = slices.DeleteFunc(slices.Clone(closed.Gaps), func(g subject.Gap) bool { return g.Name == report.StandardBudget })
+	s.Subject = &closed
 }
 
 // triedAllFaults reports whether the runs of a scenario have tried each of its standard faults. A run only
 // counts those that it leaves out, so this is known only if all runs agree on the total.
-func (s *summary) triedAllFaults(scenario string) bool {
+func triedAllFaults(scenario string, records []*Record) bool {
 	tried := map[string]bool{}
 	totals := map[int]bool{}
-	for _, r := range s.records {
+	for _, r := range records {
 		if r.Scenario != scenario || len(r.Trials) == 0 {
 			continue
 		}

@@ -14,28 +14,16 @@
 //
 // # Findings
 //
-// A fingerprint is a violated required property together with the cause of the violation. A
-// run may show several: a lost message also fails the check of a quiet window, which is not
-// a second bug. The findings are therefore the fewest fingerprints that explain every
-// failing run:
+// A fingerprint is a violated required property together with the cause of the violation. Each
+// fingerprint of a failing run is a finding, whatever the other runs show, and its runs are all
+// that show it. Violations that match a known bug are kept apart from those that do not, so two
+// findings can have one fingerprint.
 //
-//   - The fingerprint that most runs show becomes a finding. Ties go to safety before
-//     liveness, then follow catalog order. Every run that shows the fingerprint is assigned
-//     to the finding.
-//   - An echo of the finding is another cause of the same property, or a violation of any
-//     liveness property, that accompanies the finding's fingerprint in at least half of the
-//     runs that show the echo. Runs that show only echoes are assigned to the finding too.
-//   - These steps repeat with the remaining runs.
+// Lost messages come first, then the other safety properties, then liveness. Within each of the
+// three, the more frequent finding comes first.
 //
-// Other fingerprints of the assigned runs are listed with the finding as "also seen". A bug
-// that usually shows its main symptom is one finding; two bugs become two findings as soon
-// as a run shows one without the other.
-//
-// Violations that match a known bug are grouped apart from those that do not, so two findings
-// can have one fingerprint.
-//
-// A trial of a sweep has one fault. Trials therefore share a finding if they match one known bug, or if
-// their faults have one class and do the same kind of harm.
+// One bug often has several findings: a lost message also fails the check of a quiet window. A finding
+// whose runs all show an earlier one is secondary. Reports give it less room, and it is not shrunk.
 //
 // # States
 //
@@ -208,8 +196,9 @@ type Finding struct {
 	FaultClass  string        `json:"fault_class,omitempty"` // class of the fault that caused it in an application
 
 	Rate     rate.Rate `json:"rate"`      // runs with this finding, out of all runs with a verdict
+	WorstIn  int64     `json:"worst_in"`  // runs that show this finding and no earlier one; with 0, it may be an effect of an earlier one
 	PerWhere []Where   `json:"scenarios"` // rate in each scenario where the finding occurred, in scenario order
-	AlsoSeen []Symptom `json:"also_seen"` // other violations in the same runs, most frequent first
+	AlsoSeen []Symptom `json:"also_seen"` // the other findings in the same runs, most frequent first
 
 	Runs   []FailedRun `json:"runs,omitempty"`   // its runs by seed, at most 1,000; missing in older files
 	Common []Trait     `json:"common,omitempty"` // what its runs have more often than passing runs, clearest first
@@ -219,32 +208,14 @@ type Finding struct {
 
 	// First is the run with the lowest seed in the first scenario that has the finding.
 	First Example `json:"first"`
-	// Shortest is the shortest run that shows the finding's most severe violation (see
-	// Worst). Simulated runs are compared by event count, others by duration. It may be the
-	// same run as First.
+	// Shortest is the shortest run that shows the finding and no earlier one. Simulated runs are
+	// compared by event count, others by duration. For a secondary finding it is the same run as First.
 	Shortest Example `json:"shortest"`
 	Story    *Story  `json:"story,omitempty"` // minimal reproduction; nil if there is none
 }
 
-// Worst returns the violation that a minimal reproduction of this failure must show. If
-// data loss accompanies the failure, it returns the data loss, which is the most convincing
-// symptom. Otherwise it returns the failure's own violation.
-func (f Finding) Worst() (property, cause string) {
-	worst := f.worst()
-	if worst.faultClass != "" { // shrinking removes faults, which may change the class
-		return worst.property, checker.IdentifyCause(worst.property, worst.code, "").Text
-	}
-	return worst.property, worst.cause
-}
-
-func (f Finding) worst() fingerprint {
-	for _, s := range f.AlsoSeen {
-		if s.Property == checker.NoDataLoss && s.Alone == 0 && f.Property != checker.NoDataLoss {
-			return fingerprint{s.Property, s.Code, s.Cause, s.Bug, s.FaultClass}
-		}
-	}
-	return fingerprint{f.Property, f.Code, f.Cause, f.Bug, f.FaultClass}
-}
+// IsSecondary reports whether each run of the finding also shows an earlier one.
+func (f Finding) IsSecondary() bool { return f.WorstIn == 0 }
 
 // Where holds the rate of a finding in one scenario.
 type Where struct {
@@ -252,7 +223,7 @@ type Where struct {
 	Rate     rate.Rate `json:"rate"`
 }
 
-// Symptom is an additional violation seen in the runs of a finding.
+// Symptom is another finding that the runs of a finding show.
 type Symptom struct {
 	Property   string `json:"property"`
 	Cause      string `json:"cause"`
@@ -260,7 +231,7 @@ type Symptom struct {
 	Bug        string `json:"known_bug,omitempty"`   // ID of the known bug that it matches
 	FaultClass string `json:"fault_class,omitempty"` // class of the fault that caused it in an application
 	Runs       int64  `json:"runs"`
-	Alone      int64  `json:"alone"`    // runs that show this violation but not the main one that it is grouped under
+	Alone      int64  `json:"alone"`    // runs that show this violation, but not the finding that lists it
 	Scenario   string `json:"scenario"` // scenario of the first run with this symptom
 	Seed       uint64 `json:"seed"`     // seed of the first run with this symptom
 	Command    string `json:"command"`  // command that reproduces the first run with this symptom

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"pestle/checker"
 	"pestle/internal/filepoint"
 	"pestle/internal/format"
 	"pestle/internal/gap"
@@ -248,30 +247,4 @@ func (c Campaign) untriedClause() string {
 		return ""
 	}
 	return ", but only " + TrialShare(tried, all) + " ran"
-}
-
-// sameFileBug returns the other kinds of violation that most likely come from the same bug as the main
-// one, if that was found in a sweep.
-func sameFileBug(main fingerprint, failing []*Record) (list []fingerprint) {
-	if !filepoint.IsClass(main.faultClass) {
-		return nil
-	}
-	for _, f := range ranked(countFingerprints(failing)) {
-		sameHarm := f.faultClass == main.faultClass && harmOf(f.property) == harmOf(main.property)
-		if f != main && f.bug == main.bug && (sameHarm || main.bug != "") {
-			list = append(list, f)
-		}
-	}
-	return list
-}
-
-// harmOf returns one property for those that the same damage to a file can violate.
-func harmOf(property string) string {
-	switch property {
-	case checker.NoPhantomMessages:
-		return checker.NoDataCorruption
-	case checker.Drain:
-		return checker.NoDataLoss
-	}
-	return property
 }

@@ -76,15 +76,15 @@ func TestSweepNamesWhatItHasNotCovered(t *testing.T) {
 	}
 }
 
-func TestTrialsShareAFindingByClassAndHarm(t *testing.T) {
+func TestTrialsShareAFindingByCauseAndClass(t *testing.T) {
 	c := summaryOfSweep(4,
 		failedTrial(checker.NoDataLoss, "acked-message-lost", "file:kill:log"),
 		failedTrial(checker.NoDataLoss, "requeued-message-lost", "file:kill:log"),
 		failedTrial(checker.NoDataLoss, "acked-message-lost", "file:read:log"),
 		failedTrial(checker.ComesBack, "broker-does-not-start", "file:kill:log"),
 	)
-	if len(c.Findings) != 3 {
-		t.Fatalf("there are %d findings, want 3", len(c.Findings))
+	if len(c.Findings) != 4 {
+		t.Fatalf("there are %d findings, want 4", len(c.Findings))
 	}
 	if got, want := c.Findings[0].First.Command, "run --seed 7 --set 'files.only="+killedWrite+"'"; got != want {
 		t.Errorf("the command is %q, want %q", got, want)

@@ -10,16 +10,22 @@ import (
 
 // This file adds up what the runs of a campaign did not test.
 
-// countedHazards returns the run's hazards. Those of an inconclusive run apply, but are not tested.
+// countedHazards returns the run's hazards with their status. Those of an inconclusive run apply, but
+// are not tested.
 func (r *Record) countedHazards() []checker.Hazard {
-	if r.Outcome != reports.Inconclusive || len(r.Hazards) == 0 {
-		return r.Hazards
+	var failures reports.HazardFailures
+	for _, v := range r.Violations {
+		if v.Explanation != nil {
+			failures.Add(v.Explanation.HazardFailures)
+		}
 	}
-	var list []checker.Hazard
-	for _, h := range r.Hazards {
-		list = append(list, checker.Hazard{Name: h.Name, Limit: h.Limit})
+	list := slices.Clone(r.Hazards)
+	if r.Outcome == reports.Inconclusive {
+		for i, h := range list {
+			list[i] = checker.Hazard{Name: h.Name, Limit: h.Limit, Needs: h.Needs, Switch: h.Switch}
+		}
 	}
-	return list
+	return failures.Decide(list)
 }
 
 // addMissedFaults gives each scenario a gap for each planned kind of fault that took effect in none

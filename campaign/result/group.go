@@ -2,6 +2,7 @@ package result
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"pestle/checker"
@@ -45,7 +46,7 @@ func fingerprints(r *Record) []fingerprint {
 	return list
 }
 
-// Filed is a distinct failure together with the runs assigned to it.
+// Filed is a distinct failure together with the runs that show it.
 type Filed struct {
 	Property, Cause string
 	Code            string // identifier of the cause
@@ -53,8 +54,7 @@ type Filed struct {
 	Runs            []*Record
 }
 
-// File groups failing runs under the fewest distinct failures that explain them, as
-// described in the package comment.
+// File returns the findings of some runs, in the order that the package comment describes.
 func File(records []Record) []Filed {
 	var all []*Record
 	for i := range records {
@@ -67,150 +67,125 @@ func File(records []Record) []Filed {
 	return list
 }
 
-// group holds the failing runs assigned to one finding.
+// group holds the failing runs that show one fingerprint.
 type group struct {
 	fingerprint
-	runs []*Record
+	runs  []*Record
+	worst []*Record // those of them that show no earlier finding
 }
 
-// groupFailures groups failing runs as described in the package comment, preserving their
-// order.
+// groupFailures returns a group for each fingerprint of the failing runs, in the order of the findings.
+// The runs keep their order.
 func groupFailures(records []*Record) []group {
-	failing := make([]*Record, 0, len(records))
+	runs := map[fingerprint][]*Record{}
 	for _, r := range records {
-		if r.Outcome == reports.Failed {
-			failing = append(failing, r)
+		if r.Outcome != reports.Failed {
+			continue
+		}
+		for _, f := range fingerprints(r) {
+			runs[f] = append(runs[f], r)
 		}
 	}
 	var groups []group
-	for left := failing; len(left) > 0; {
-		main := ranked(countFingerprints(left))[0]
-		family := slices.Concat(sideEffects(main, failing), sameFileBug(main, failing), []fingerprint{main})
-		g := group{fingerprint: main}
-		var rest []*Record
-		for _, r := range left {
-			if shows(r, main) || showsOnly(r, family) {
-				g.runs = append(g.runs, r)
-			} else {
-				rest = append(rest, r)
+	explained := map[*Record]bool{}
+	for _, f := range ranked(runs) {
+		g := group{fingerprint: f, runs: runs[f]}
+		for _, r := range g.runs {
+			if !explained[r] {
+				explained[r] = true
+				g.worst = append(g.worst, r)
 			}
 		}
-		groups, left = append(groups, g), rest
+		groups = append(groups, g)
 	}
 	return groups
 }
 
-// sideEffects returns the kinds of violation that usually accompany the main one. They
-// count as its side effects even in runs where they appear without it.
-func sideEffects(main fingerprint, failing []*Record) []fingerprint {
-	total, beside := countFingerprints(failing), map[fingerprint]int64{}
-	for _, r := range failing {
-		if shows(r, main) {
-			for _, f := range fingerprints(r) {
-				beside[f]++
-			}
-		}
-	}
-	var list []fingerprint
-	for _, f := range ranked(beside) {
-		kin := f.property == main.property || classOf(f.property) == checker.Liveness
-		if f != main && f.bug == main.bug && f.faultClass == main.faultClass && kin && 2*beside[f] >= total[f] {
-			list = append(list, f)
-		}
-	}
-	return list
-}
-
-func shows(r *Record, f fingerprint) bool { return slices.Contains(fingerprints(r), f) }
-
-// showsOnly reports whether every violation in the run is of one of the given kinds.
-func showsOnly(r *Record, family []fingerprint) bool {
-	return !slices.ContainsFunc(fingerprints(r), func(f fingerprint) bool { return !slices.Contains(family, f) })
-}
-
-// countFingerprints returns the number of runs that show each fingerprint.
-func countFingerprints(runs []*Record) map[fingerprint]int64 {
-	counts := map[fingerprint]int64{}
-	for _, r := range runs {
-		for _, f := range fingerprints(r) {
-			counts[f]++
-		}
-	}
-	return counts
-}
-
-// ranked returns the fingerprints by descending count. Ties go to safety before liveness,
-// then follow the order of checker.Causes, which does not depend on wording.
-func ranked(counts map[fingerprint]int64) []fingerprint {
-	list := make([]fingerprint, 0, len(counts))
-	for f := range counts {
-		list = append(list, f)
-	}
-	place, causes := catalogPlaces(), checker.Causes()
-	causePlace := func(f fingerprint) int {
-		return slices.IndexFunc(causes, func(c checker.Cause) bool { return c.Property == f.property && c.Code == f.code })
-	}
-	slices.SortFunc(list, func(a, b fingerprint) int {
-		return cmp.Or(
-			cmp.Compare(counts[b], counts[a]),
-			cmp.Compare(place[a.property], place[b.property]),
-			cmp.Compare(a.property, b.property),
-			cmp.Compare(causePlace(a), causePlace(b)),
-			cmp.Compare(a.code, b.code),
-			cmp.Compare(a.cause, b.cause),
-			cmp.Compare(a.bug, b.bug),
-		)
+// ranked returns the fingerprints in the order of the findings.
+func ranked(runs map[fingerprint][]*Record) []fingerprint {
+	order := newRanking()
+	return slices.SortedFunc(maps.Keys(runs), func(a, b fingerprint) int {
+		return order.compare(a, b, int64(len(runs[a])), int64(len(runs[b])))
 	})
-	return list
 }
 
-// catalogPlaces returns each property's sort rank: safety properties first, then catalog
-// order.
-func catalogPlaces() map[string]int {
-	places := map[string]int{}
-	catalog := checker.Catalog()
-	for i, entry := range catalog {
-		places[entry.Slug] = i
-		if entry.Class == checker.Liveness {
-			places[entry.Slug] += len(catalog)
-		}
+// SortFindings puts findings into the order that the package comment describes.
+func SortFindings(list []Finding) {
+	order := newRanking()
+	slices.SortStableFunc(list, func(a, b Finding) int { return order.compare(a.fingerprint(), b.fingerprint(), a.Rate.K, b.Rate.K) })
+}
+
+func (f Finding) fingerprint() fingerprint {
+	return fingerprint{f.Property, f.Code, f.Cause, f.Bug, f.FaultClass}
+}
+
+// ranking orders findings by what does not depend on their wording.
+type ranking struct {
+	properties []checker.Entry
+	causes     []checker.Cause
+}
+
+func newRanking() ranking { return ranking{checker.Catalog(), checker.Causes()} }
+
+func (r ranking) compare(a, b fingerprint, runsOfA, runsOfB int64) int {
+	return cmp.Or(
+		cmp.Compare(r.tier(a), r.tier(b)),
+		cmp.Compare(runsOfB, runsOfA),
+		cmp.Compare(r.propertyPlace(a), r.propertyPlace(b)),
+		cmp.Compare(a.property, b.property),
+		cmp.Compare(r.causePlace(a), r.causePlace(b)),
+		cmp.Compare(a.code, b.code),
+		cmp.Compare(a.cause, b.cause),
+		cmp.Compare(a.faultClass, b.faultClass),
+		cmp.Compare(a.bug, b.bug),
+	)
+}
+
+// tier is 0 for a loss of data, 1 for the other safety properties, and 2 for liveness.
+func (r ranking) tier(f fingerprint) int {
+	switch place := r.propertyPlace(f); {
+	case f.property == checker.NoDataLoss:
+		return 0
+	case place >= 0 && r.properties[place].Class == checker.Liveness:
+		return 2
 	}
-	return places
+	return 1
 }
 
-// alsoSeen returns the other violations in the group's runs, with their counts.
-func (g group) alsoSeen() []Symptom {
+func (r ranking) propertyPlace(f fingerprint) int {
+	return slices.IndexFunc(r.properties, func(e checker.Entry) bool { return e.Slug == f.property })
+}
+
+func (r ranking) causePlace(f fingerprint) int {
+	return slices.IndexFunc(r.causes, func(c checker.Cause) bool { return c.Property == f.property && c.Code == f.code })
+}
+
+// alsoSeen returns the other findings that the group's runs show, most frequent first.
+func (g group) alsoSeen(all []group, reproduce func(*Record) string) []Symptom {
 	list := []Symptom{}
-	for _, f := range ranked(countFingerprints(g.runs)) {
-		if f == g.fingerprint {
+	isOurs := map[*Record]bool{}
+	for _, r := range g.runs {
+		isOurs[r] = true
+	}
+	for _, other := range all {
+		shared := slices.DeleteFunc(slices.Clone(other.runs), func(r *Record) bool { return !isOurs[r] })
+		if other.fingerprint == g.fingerprint || len(shared) == 0 {
 			continue
 		}
-		s := Symptom{Property: f.property, Cause: f.cause, Code: f.code, Bug: f.bug, FaultClass: f.faultClass}
-		for _, r := range g.runs {
-			if !shows(r, f) {
-				continue
-			}
-			if s.Runs++; s.Runs == 1 {
-				s.Scenario, s.Seed = r.Scenario, r.Seed
-			}
+		s := Symptom{
+			Property: other.property, Cause: other.cause, Code: other.code, Bug: other.bug, FaultClass: other.faultClass,
+			Runs: int64(len(shared)), Alone: int64(len(other.runs) - len(shared)),
+			Scenario: shared[0].Scenario, Seed: shared[0].Seed, Command: reproduce(shared[0]),
+		}
+		for _, r := range shared {
 			if !slices.Contains(s.Scenarios, r.Scenario) {
 				s.Scenarios = append(s.Scenarios, r.Scenario)
-			}
-			if !shows(r, g.fingerprint) {
-				s.Alone++
 			}
 		}
 		list = append(list, s)
 	}
+	slices.SortStableFunc(list, func(a, b Symptom) int { return cmp.Compare(b.Runs, a.Runs) })
 	return list
-}
-
-// directRuns returns the group's runs that show its main violation, not just a side effect
-// of it.
-func (g group) directRuns() []*Record { return showing(g.runs, g.fingerprint) }
-
-func showing(runs []*Record, f fingerprint) []*Record {
-	return slices.DeleteFunc(slices.Clone(runs), func(r *Record) bool { return !shows(r, f) })
 }
 
 // shortest returns the run with the fewest events, breaking ties by duration.

@@ -24,42 +24,25 @@ const (
 	again    = checker.DeliveryGuarantee + "/again" // a safety property that checker.Catalog lists near its end
 )
 
-// One bug yields one finding, even if it violates several properties.
+// Each cause is a finding with all runs that show it, whatever the other runs show.
 func TestFindings(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		runs []string // symptoms of each run, comma-separated; "" is a passing run
-		want []string // each distinct failure, as formatted by the function described
+		want []string // each finding, as formatted by the function described
 	}{
 		{"nothing failed", repeat(3, ""), nil},
-		{"one bug in every run", repeat(50, loss), []string{loss + " 50"}},
-		{"one bug with an echo now and then", append(repeat(43, loss), repeat(7, late+","+loss)...),
-			[]string{loss + " 50 + " + late + " 7"}},
-		{"one bug whose echo stands first in the catalog", append(repeat(5, loss), repeat(2, order+","+loss)...),
-			[]string{loss + " 7 + " + order + " 2"}},
-		{"one bug with two echoes", append(repeat(5, loss), loss+","+late, loss+","+late+","+unacked, loss+","+unacked, loss+","+late),
-			[]string{loss + " 9 + " + late + " 3 + " + unacked + " 2"}},
-		{"two bugs, never in one run", append(repeat(30, loss), repeat(2, corrupt)...),
-			[]string{loss + " 30", corrupt + " 2"}},
-		{"two bugs, sometimes in one run", append(repeat(30, loss), corrupt, corrupt+","+loss),
-			[]string{loss + " 31 + " + corrupt + " 1", corrupt + " 1"}},
-		{"a second cause, mostly beside the first", append(repeat(90, loss), loss+","+requeued, loss+","+requeued, requeued, requeued),
-			[]string{loss + " 94 + " + requeued + " 4 (2)"}},
-		{"a second cause, mostly on its own", append(repeat(90, loss), loss+","+requeued, requeued, requeued),
-			[]string{loss + " 91 + " + requeued + " 1", requeued + " 2"}},
-		{"an echo that came alone once", append(repeat(9, loss), loss+","+late, late),
-			[]string{loss + " 11 + " + late + " 2 (1)"}},
-		{"an echo and another bug in one run", append(repeat(9, loss), loss+","+late, late+","+corrupt),
-			[]string{loss + " 10 + " + late + " 1", corrupt + " 1 + " + late + " 1"}},
-		{"another safety property, mostly beside it", append(repeat(9, loss), loss+","+corrupt, loss+","+corrupt, corrupt),
-			[]string{loss + " 11 + " + corrupt + " 2", corrupt + " 1"}},
-		{"two causes of one property, never in one run", append(repeat(3, loss), repeat(2, requeued)...),
-			[]string{loss + " 3", requeued + " 2"}},
-		{"two bugs of one echo", []string{loss + "," + late, loss + "," + late, corrupt + "," + late, corrupt, corrupt},
-			[]string{corrupt + " 3 + " + late + " 1", loss + " 2 + " + late + " 2"}},
-		{"always together: safety before liveness", repeat(4, late+","+loss), []string{loss + " 4 + " + late + " 4"}},
-		{"always together: the first of the catalog", repeat(4, corrupt+","+loss), []string{corrupt + " 4 + " + loss + " 4"}},
-		{"equally often: safety before liveness", []string{unacked, again}, []string{again + " 1", unacked + " 1"}},
+		{"one cause in every run", repeat(50, loss), []string{loss + " 50"}},
+		{"two causes, never in one run", append(repeat(30, loss), repeat(2, corrupt)...), []string{loss + " 30", corrupt + " 2"}},
+		{"a cause only beside another", append(repeat(43, loss), repeat(7, late+","+loss)...),
+			[]string{loss + " 50 + " + late + " 7", late + " 7 secondary + " + loss + " 7 (43)"}},
+		{"a cause that came alone once", append(repeat(9, loss), loss+","+late, late),
+			[]string{loss + " 10 + " + late + " 1 (1)", late + " 2 + " + loss + " 1 (9)"}},
+		{"a rare loss beside a frequent cause", append(repeat(5, order), order+","+loss),
+			[]string{loss + " 1 + " + order + " 1 (5)", order + " 6 + " + loss + " 1"}},
+		{"two causes of one property", append(repeat(2, loss), repeat(3, requeued)...), []string{requeued + " 3", loss + " 2"}},
+		{"equally often: the first of the catalog", []string{order, corrupt}, []string{corrupt + " 1", order + " 1"}},
+		{"safety before liveness", []string{unacked, unacked, again}, []string{again + " 1", unacked + " 2"}},
 	} {
 		records := failing(c.runs)
 		if diff := cmp.Diff(c.want, described(findingsOf(records))); diff != "" {
@@ -94,24 +77,23 @@ func TestExamples(t *testing.T) {
 		records[i].Events = n
 	}
 	f := findingsOf(records)[0]
-	if f.Rate.K != 5 || f.First.Seed != 2 || f.Shortest.Seed != 3 {
-		t.Errorf("%d runs, first seed %d, want 2; shortest %d, want 3: the others show an echo only", f.Rate.K, f.First.Seed, f.Shortest.Seed)
+	if f.Rate.K != 4 || f.First.Seed != 2 || f.Shortest.Seed != 3 {
+		t.Errorf("%d runs, first seed %d, want 2; shortest %d, want 3", f.Rate.K, f.First.Seed, f.Shortest.Seed)
 	}
 	if f.First.Command != "run tiny 2" || f.First.Detail != "detail of "+loss {
 		t.Errorf("the first: command %q, detail %q", f.First.Command, f.First.Detail)
 	}
 }
 
-// If some runs of a distinct failure also lose data, its shortest example run is chosen
-// among those.
-func TestShortestLosesData(t *testing.T) {
-	records := failing([]string{order, order, order + "," + loss, order + "," + loss, order})
-	for i, n := range []uint64{50, 300, 400, 350, 20} {
+// Each finding is shrunk from a run of its own.
+func TestShortestRunHasNoEarlierFinding(t *testing.T) {
+	records := failing([]string{order, order, order + "," + loss, order + "," + loss})
+	for i, n := range []uint64{500, 300, 40, 35} {
 		records[i].Events = n
 	}
-	f := findingsOf(records)[0]
-	if property, _ := f.Worst(); f.Property+","+property+fmt.Sprint(f.Shortest.Seed) != checker.MessageOrdering+","+checker.NoDataLoss+"4" {
-		t.Errorf("%s, worst %s, shortest run %d; want a finding of message-ordering, the loss, and 4", f.Property, property, f.Shortest.Seed)
+	list := findingsOf(records)
+	if list[0].Shortest.Seed != 4 || list[1].Shortest.Seed != 2 {
+		t.Errorf("the shortest runs are %d and %d, want 4 for the loss and 2 for the order", list[0].Shortest.Seed, list[1].Shortest.Seed)
 	}
 }
 
@@ -149,6 +131,9 @@ func described(list []Finding) []string {
 	var out []string
 	for _, f := range list {
 		text := fmt.Sprintf("%s/%s %d", f.Property, f.Cause, f.Rate.K)
+		if f.IsSecondary() {
+			text += " secondary"
+		}
 		for _, s := range f.AlsoSeen {
 			text += fmt.Sprintf(" + %s/%s %d", s.Property, s.Cause, s.Runs)
 			if s.Alone > 0 {

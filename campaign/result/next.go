@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"pestle/internal/worlds"
-	"pestle/reports"
 )
 
 // Headline returns how the broker failed in the finding's first run, or "" if that is not known.
@@ -35,9 +34,4 @@ func (c Campaign) HasRealProcesses(scenario string) bool {
 // Resumable reports whether the campaign's command would run further seeds, or some seeds again.
 func (c Campaign) Resumable() bool {
 	return c.Ended == EndedInterrupted || c.Ended == EndedBudget || c.Runs.HarnessError > c.Determinism.Diverged
-}
-
-// HazardResults returns the scenario's hazards, with those under which the broker failed.
-func (s Scenario) HazardResults() reports.HazardResults {
-	return reports.HazardResults{Hazards: s.Hazards, Failures: s.HazardFailures}
 }

@@ -68,24 +68,25 @@ func (c Campaign) ReuseNote() string {
 
 // printHazards prints a line with the tested hazards, and one with the others. It adds the reason
 // for those that the campaign could not test.
-func printHazards(b *strings.Builder, results reports.HazardResults) {
-	if len(results.Hazards) > 0 {
+func printHazards(b *strings.Builder, results reports.Hazards) {
+	if len(results) > 0 {
 		printLine(b, "hazards tested: "+results.Tested())
 	}
-	list := results.Others()
-	if untested := list.Untested(); untested != "" {
+	list := results.Untested()
+	if untested := list.Names(); untested != "" {
 		printLine(b, "hazards not tested: "+untested)
 	}
 	var limits []string
 	limited := map[string][]string{}
 	for _, h := range list {
-		if h.Limit == "" {
+		limit := reports.Obstacle(h)
+		if limit == "" {
 			continue
 		}
-		if limited[h.Limit] == nil {
-			limits = append(limits, h.Limit)
+		if limited[limit] == nil {
+			limits = append(limits, limit)
 		}
-		limited[h.Limit] = append(limited[h.Limit], h.Name)
+		limited[limit] = append(limited[limit], h.Name)
 	}
 	for _, limit := range limits {
 		fmt.Fprintf(b, "    %s\n", reports.Wrap(format.Printable(strings.Join(limited[limit], ", ")+": "+limit), 6))

@@ -68,7 +68,9 @@ func Summarize(about About, records []Record) Campaign {
 		c.Runs.add(scenario.Runs)
 	}
 	s.addEvidence(c.Scenarios)
-	s.closeBudgetGaps(c.Scenarios)
+	for i := range c.Scenarios {
+		c.Scenarios[i].CloseBudgetGap(s.records)
+	}
 	addMissedFaults(c.Scenarios)
 	c.FaultSummary = faultSummary(s.records)
 	c.Findings = s.findings()
@@ -165,15 +167,13 @@ func (s *Scenario) count(r *Record) {
 	s.Acks += r.Acks
 	s.Warnings.add(r)
 	s.Hazards = checker.AddHazards(s.Hazards, r.countedHazards())
+	s.HazardFailures = s.Hazards.Failures()
 	s.addEpisodes(r)
 	s.ModelChecks.add(r.ModelChecks)
 	for name, times := range r.FaultsByRole {
 		s.FaultsByRole = addCount(s.FaultsByRole, name, times)
 	}
 	for i, v := range r.Violations {
-		if v.Explanation != nil {
-			s.HazardFailures.Add(v.Explanation.HazardFailures)
-		}
 		if v.Bug != "" && !slices.ContainsFunc(r.Violations[:i], func(o Violation) bool { return o.Bug == v.Bug }) {
 			s.KnownBugs = addCount(s.KnownBugs, v.Bug, 1)
 		}
@@ -236,25 +236,22 @@ func (s *summary) findings() []Finding {
 		}
 	}
 	list := []Finding{}
-	for _, g := range groupFailures(s.records) {
+	groups := groupFailures(s.records)
+	for _, g := range groups {
 		// Runs are sorted by seed, so this picks the lowest seed of the first scenario.
-		clear := g.directRuns()
-		first := slices.MinFunc(clear, func(a, b *Record) int {
+		first := slices.MinFunc(g.runs, func(a, b *Record) int {
 			return cmp.Compare(s.index[a.Scenario], s.index[b.Scenario])
 		})
 		f := Finding{
-			Fingerprint: g.name(), Property: g.property, Class: classOf(g.property), Cause: g.cause, Code: g.code, Bug: g.bug, FaultClass: g.faultClass,
-			Rate: rate.Of(int64(len(g.runs)), withVerdict), PerWhere: []Where{}, AlsoSeen: g.alsoSeen(),
+			Fingerprint: g.name(), Property: g.property, Class: ClassOf(g.property), Cause: g.cause, Code: g.code, Bug: g.bug, FaultClass: g.faultClass,
+			Rate: rate.Of(int64(len(g.runs)), withVerdict), WorstIn: int64(len(g.worst)), PerWhere: []Where{}, AlsoSeen: g.alsoSeen(groups, s.reproduce),
 			First: s.example(g, first), Runs: g.failedRuns(), Common: g.commonTraits(s.records), Needs: g.neededSettings(s.records),
 		}
-		f.Shortest = s.example(g, shortest(showing(clear, f.worst())))
+		f.Shortest = f.First
 		if first.FileTrial != nil { // all trials are short, and differ by their fault
-			f.Shortest = f.First
 			f.Operations = first.FileTrial.Before
-		}
-		for i, seen := range f.AlsoSeen {
-			at := slices.IndexFunc(g.runs, func(r *Record) bool { return r.Scenario == seen.Scenario && r.Seed == seen.Seed })
-			f.AlsoSeen[i].Command = s.reproduce(g.runs[at])
+		} else if !f.IsSecondary() {
+			f.Shortest = s.example(g, shortest(g.worst))
 		}
 		for i, asked := range s.Scenarios {
 			k := int64(0)
@@ -272,7 +269,8 @@ func (s *summary) findings() []Finding {
 	return list
 }
 
-func classOf(slug string) checker.Class {
+// ClassOf returns the class of a property, or "" for an unknown one.
+func ClassOf(slug string) checker.Class {
 	for _, entry := range checker.Catalog() {
 		if entry.Slug == slug {
 			return entry.Class
@@ -424,7 +422,7 @@ func status(c *Campaign) (reports.Outcome, string) {
 	asked := c.Planned()
 	switch runs := c.Runs; {
 	case runs.Failed > 0:
-		return reports.Failed, fmt.Sprintf("%d of %s failed: %s", runs.Failed, format.Counted(runs.Done, "run"), runsByProperty(c.Findings))
+		return reports.Failed, fmt.Sprintf("%d of %s failed: %s", runs.Failed, format.Counted(runs.Done, "run"), runsByProperty(c))
 	case c.Error != "":
 		return reports.HarnessError, fmt.Sprintf("stopped after %d of %s: %s", runs.Done, format.Counted(c.Planned(), "run"), c.Error)
 	case runs.HarnessError > 0:
@@ -451,22 +449,30 @@ func status(c *Campaign) (reports.Outcome, string) {
 	return reports.Passed, ""
 }
 
-// runsByProperty lists each violated property with its number of failed runs. Each failed
-// run is assigned to exactly one finding, so adding up a property's findings counts no run
-// twice.
-func runsByProperty(findings []Finding) string {
-	var properties []string
-	runs := map[string]int64{}
-	for _, f := range findings {
-		if _, seen := runs[f.Property]; !seen {
-			properties = append(properties, f.Property)
+// runsByProperty lists each violated property with the number of runs that violated it.
+func runsByProperty(c *Campaign) string {
+	var properties, phrases []string
+	for _, f := range c.Findings {
+		if slices.Contains(properties, f.Property) {
+			continue
 		}
-		runs[f.Property] += f.Rate.K
+		runs := int64(0)
+		for _, s := range c.Scenarios {
+			runs += s.Property(f.Property).Failed
+		}
+		properties = append(properties, f.Property)
+		phrases = append(phrases, f.Property+" in "+format.Counted(max(runs, f.Rate.K), "run"))
 	}
-	for i, p := range properties {
-		properties[i] += " in " + format.Counted(runs[p], "run")
+	return strings.Join(phrases, ", ")
+}
+
+// Property returns the scenario's verdict counts for a property.
+func (s Scenario) Property(slug string) Property {
+	i := slices.IndexFunc(s.Properties, func(p Property) bool { return p.Slug == slug })
+	if i < 0 {
+		return Property{Slug: slug}
 	}
-	return strings.Join(properties, ", ")
+	return s.Properties[i]
 }
 
 func orEmpty(list []string) []string {

@@ -286,7 +286,7 @@ func TestSummary(t *testing.T) {
 		"tiny in sim: 2 passed, 3 failed\n",
 		"finding 1  no-data-loss: acked and gone",
 		"2 of 5, 40.0 % (95 % confidence interval 11.8 % to 76.9 %)",
-		"also      in 1 run: consumer-progress: late",
+		"only in runs that also have an earlier finding",
 		"run tiny 3\n            out/runs/tiny-3",
 		"finding 2  no-data-corruption: other bytes",
 		"resume     pestle campaign tiny\ncause      no-data-loss: acked and gone\nnext       run tiny 3\n",

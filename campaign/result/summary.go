@@ -174,7 +174,7 @@ func table(b *strings.Builder, s Scenario, verbose bool) {
 	if s.Runs.Done > 0 {
 		printFigures(b, s)
 		printSubject(b, s.Subject)
-		printHazards(b, s.HazardResults())
+		printHazards(b, s.Hazards)
 	}
 	for _, line := range s.Warnings.Lines() {
 		fmt.Fprintf(b, "  %s\n", reports.Wrap("warning: "+format.Printable(line), 4))
@@ -206,6 +206,13 @@ func finding(b *strings.Builder, dir string, number int, f Finding) {
 		return
 	}
 	fmt.Fprintf(b, "\nfinding %d  %s: %s (fingerprint %s)\n  rate      %s\n", number, f.Property, format.Printable(f.describeCause()), format.Printable(f.Fingerprint), f.Rate)
+	if f.Bug != "" {
+		fmt.Fprintf(b, "  known     %s\n", format.Printable("This is the known bug "+f.Known().String()))
+	}
+	if f.IsSecondary() {
+		fmt.Fprintf(b, "  seen      only in runs that also have an earlier finding, such as\n            %s\n", format.Printable(f.First.Command))
+		return
+	}
 	if number > 1 { // the conclusion explains the first
 		if headline := f.Headline(); headline != "" {
 			printLabelled(b, "  %-10s", [][2]string{{"cause", headline}})
@@ -213,18 +220,10 @@ func finding(b *strings.Builder, dir string, number int, f Finding) {
 		printLabelled(b, "  %-10s", f.First.Explanation.Lines())
 	}
 	if f.Bug != "" {
-		fmt.Fprintf(b, "  known     %s\n", format.Printable("This is the known bug "+f.Known().String()))
-		fmt.Fprintf(b, "            To test past it, add %s, or --set avoid=all for every known bug.\n", format.Printable(f.Known().Switch()))
+		fmt.Fprintf(b, "  avoid     To test past it, add %s, or --set avoid=all for every known bug.\n", format.Printable(f.Known().Switch()))
 	}
 	for _, need := range f.Needs {
 		fmt.Fprintf(b, "  seen      %s\n", format.Printable(need.String()))
-	}
-	for _, s := range f.AlsoSeen {
-		alone := ""
-		if s.Alone > 0 {
-			alone = fmt.Sprintf(" (%s without the main violation)", format.Number(s.Alone))
-		}
-		fmt.Fprintf(b, "  also      in %s%s: %s: %s\n", format.Counted(s.Runs, "run"), alone, s.Property, format.Printable(s.Cause+f.Remark(s)))
 	}
 	example(b, dir, "first", f.First)
 	label := "calls"

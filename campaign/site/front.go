@@ -47,7 +47,7 @@ var frontPage = page.ParseLazily("front", frontText)
 type front struct {
 	page.Look
 	Folder    string
-	Refresh   int // page refresh interval, in seconds
+	Refresh   int // page refresh interval, in seconds; 0 while no campaign runs
 	Running   []*campaign
 	Decisions []decision // newest first
 	Campaigns []*campaign
@@ -118,18 +118,17 @@ type bar struct {
 type segment struct{ Y, H string }
 
 func (s *Site) front(w http.ResponseWriter) {
-	v := front{Look: page.NewLook(), Folder: s.folder, Refresh: 30}
+	v := front{Look: page.NewLook(), Folder: s.folder}
 	entries, err := os.ReadDir(s.folder)
 	v.addError(err)
 	now := time.Now()
+	v.add(s.folder, ".", now)
 	for _, e := range entries {
-		dir := filepath.Join(s.folder, e.Name())
-		switch info, err := os.Stat(filepath.Join(dir, stored.ResultsName)); {
-		case !e.IsDir():
-		case err == nil:
-			v.campaign(dir, info.ModTime(), now)
-		default:
-			v.run(dir)
+		switch {
+		case e.IsDir():
+			v.add(s.folder, e.Name(), now)
+		case e.Type() == fs.ModeSymlink && holdsResults(filepath.Join(s.folder, e.Name())):
+			v.addError(fmt.Errorf("%s is a symbolic link, which is not followed; move the directory here, or serve its own folder", e.Name()))
 		}
 	}
 	slices.SortStableFunc(v.Campaigns, func(a, b *campaign) int { return b.at.Compare(a.at) })
@@ -150,7 +149,7 @@ func (s *Site) front(w http.ResponseWriter) {
 		trend := line{Line: l, Bars: bars(l.Parts), Size: format.Counted(l.Runs, "run") + " in " + format.Counted(int64(l.Campaigns), "campaign")}
 		for _, f := range l.Findings[:min(len(l.Findings), maxFindings)] {
 			one := trendFinding{Finding: f}
-			if _, err := os.Stat(filepath.Join(s.folder, f.Last, reports.ReportName)); err == nil {
+			if _, err := os.Stat(filepath.Join(s.folder, f.Last, reports.ReportName)); err == nil && !f.LastIsGone {
 				one.Page = f.Last + "/" + reports.ReportName
 			}
 			trend.Findings = append(trend.Findings, one)
@@ -161,28 +160,50 @@ func (s *Site) front(w http.ResponseWriter) {
 	servePage(w, content, err)
 }
 
+func holdsResults(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, stored.ResultsName))
+	return err == nil || stored.IsRunDir(dir)
+}
+
+// add adds the campaign or the run that a folder has under a name, if any. The name "." is the folder itself.
+func (v *front) add(folder, name string, now time.Time) {
+	dir := filepath.Join(folder, name)
+	if info, err := os.Stat(filepath.Join(dir, stored.ResultsName)); err == nil {
+		v.campaign(dir, name, info.ModTime(), now)
+	} else {
+		v.run(dir, name)
+	}
+}
+
 func (v *front) addError(err error) {
 	if err != nil {
 		v.Errors = append(v.Errors, page.Clip(err.Error()))
 	}
 }
 
-// stateOf returns running, interrupted or done. A campaign that does not run is unfinished until
-// its report is at least as new as its records, which last changed at the given time.
-func stateOf(dir string, changed time.Time, status stored.Status, now time.Time) string {
-	if stored.IsRunning(dir) {
-		return "running"
-	}
-	report, err := os.Stat(filepath.Join(dir, reports.ReportName))
-	finished := err == nil && !report.ModTime().Before(changed) && !report.ModTime().Before(status.At)
+// stateOf returns running, interrupted or done. A campaign is done once its summary has all its records and it
+// has withdrawn its status. The times of its files do not tell, because a copy changes them. changed is when its
+// records last changed.
+func stateOf(dir string, isSummarized bool, changed time.Time, status stored.Status, now time.Time) string {
 	active := now.Sub(status.At) <= statusLasts || status.At.IsZero() && now.Sub(changed) <= recordLasts
 	switch {
-	case finished:
+	case stored.IsRunning(dir):
+		return "running"
+	case isSummarized && status.At.IsZero():
 		return "done"
 	case active:
 		return "running"
 	}
 	return "interrupted"
+}
+
+// summarizes reports whether a campaign's summary counts all records of its seeds.
+func summarizes(c result.Campaign, records []result.Record) bool {
+	isOutside := func(r result.Record) bool { return r.Seed < c.From || r.Seed-c.From >= c.Seeds }
+	newest, _ := time.Parse(time.RFC3339, c.Newest) // the first release did not record it
+	isLater := func(r result.Record) bool { return r.At > newest.Unix() && !newest.IsZero() }
+	counted := slices.DeleteFunc(slices.Clone(records), isOutside)
+	return int64(len(counted)) <= c.Runs.Done && !slices.ContainsFunc(records, isLater)
 }
 
 // roughly formats a time that is only an estimate.
@@ -198,14 +219,19 @@ func roughly(d time.Duration) string {
 }
 
 // campaign adds the campaign in dir to the page.
-func (v *front) campaign(dir string, changed, now time.Time) {
+func (v *front) campaign(dir, name string, changed, now time.Time) {
 	id, records, err := stored.Records(dir)
 	if err != nil {
 		v.addError(err)
 		return
 	}
 	status := stored.ReadStatus(dir)
-	c := &campaign{Dir: filepath.Base(dir), State: stateOf(dir, changed, status, now), at: changed, When: when(changed)}
+	summary, err := result.Read(dir)
+	c := &campaign{Dir: name, State: stateOf(dir, err == nil && summarizes(summary, records), changed, status, now), at: changed}
+	if newest, err := time.Parse(time.RFC3339, summary.Newest); err == nil && c.State == "done" {
+		c.at = newest
+	}
+	c.When = when(c.at)
 	c.Total, c.Doing = status.Total, status.Doing
 	if left := status.Left - now.Sub(status.At); status.Doing == "" && left > 0 {
 		c.Left = roughly(left)
@@ -233,7 +259,7 @@ func (v *front) campaign(dir string, changed, now time.Time) {
 		}
 	}
 	// Passing runs alone do not make a pass: the campaign may have stopped early.
-	if summary, err := result.Read(dir); err == nil && c.State == "done" {
+	if c.State == "done" {
 		worst, c.Error = summary.Status, summary.Error
 	} else if worst == reports.Passed && c.State == "interrupted" {
 		worst = reports.Inconclusive
@@ -269,7 +295,7 @@ func runCommand(id *stored.Identity, r *result.Record) string {
 	return result.RunCommand(file, world, r.Seed, id.Settings)
 }
 
-func (v *front) run(dir string) {
+func (v *front) run(dir, name string) {
 	verdict, err := stored.ReadVerdict(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return // not a run directory, or the run has not finished
@@ -280,7 +306,7 @@ func (v *front) run(dir string) {
 	}
 	at, _ := time.Parse(time.RFC3339, verdict.Started) // a run without a start time sorts as the oldest
 	v.Runs = append(v.Runs, run{
-		Dir: filepath.Base(dir), Outcome: string(verdict.Status), Word: page.StatusWord(string(verdict.Status)),
+		Dir: name, Outcome: string(verdict.Status), Word: page.StatusWord(string(verdict.Status)),
 		Scenario: verdict.Scenario, World: verdict.World, Seed: verdict.Seed, Reason: verdict.Reason, When: when(at), at: at,
 	})
 }

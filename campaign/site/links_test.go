@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"pestle/campaign/stored"
-	"pestle/reports"
 )
 
 func TestLinksAndCommandsSurviveUnusualNames(t *testing.T) {
@@ -19,7 +18,7 @@ func TestLinksAndCommandsSurviveUnusualNames(t *testing.T) {
 	long := strings.Repeat("x", 700)
 	named := strings.Replace(identity, `"text":"00"`, `"text":"00","file":"-my  `+long+`.yaml"`, 1)
 	write(t, filepath.Join(dir, stored.ResultsName), named+ran(t, 1, true))
-	write(t, filepath.Join(dir, reports.ReportName), "the report")
+	finish(t, dir, 1)
 	server := open(t, folder, "")
 	body := func(path string) string {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL+path, nil)

@@ -1,6 +1,7 @@
 package site_test
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -64,7 +65,20 @@ func open(t *testing.T, folder, token string) *httptest.Server {
 	return server
 }
 
-// The page shows a running campaign as it grows. Once its report exists, the campaign is
+// finish writes the summary and the report of a failed campaign. Their times are older than its records, as
+// they can be in a copy.
+func finish(t *testing.T, dir string, runs int64) {
+	t.Helper()
+	write(t, filepath.Join(dir, reports.ReportName), "the report")
+	summary := result.Campaign{Schema: result.Schema, Status: reports.Failed, From: 1, Seeds: uint64(runs), Runs: result.Outcomes{Done: runs}}
+	earlier := time.Now().Add(-time.Hour)
+	err := errors.Join(result.Write(dir, summary), os.Chtimes(filepath.Join(dir, reports.ReportName), earlier, earlier))
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// The page shows a running campaign as it grows. Once its summary exists, the campaign is
 // listed as finished, and its failure appears in the trend across campaigns.
 func TestAGrowingCampaign(t *testing.T) {
 	t.Run("as served", func(t *testing.T) {
@@ -93,11 +107,7 @@ func followCampaign(t *testing.T, load func(url string) string) {
 	has("tonight is running: orders in sim", "1 finished 1 passed", "No findings so far.")
 	write(t, records, identity+ran(t, 1, false)+ran(t, 2, true))
 	has("2 finished 1 passed 1 failed", "1 finding so far", "no-data-loss acked and lost in 1 of the runs producer-1-2 <b>is gone pestle run orders --world sim --seed 2", "new no-data-loss acked and lost 1 of 2")
-	write(t, filepath.Join(folder, "tonight", reports.ReportName), "the report")
-	later := time.Now().Add(time.Second)
-	if err := os.Chtimes(filepath.Join(folder, "tonight", reports.ReportName), later, later); err != nil {
-		t.Fatal(err)
-	}
+	finish(t, filepath.Join(folder, "tonight"), 2)
 	has("No campaign is running.", "fail tonight orders in sim: 1 of 2 runs failed")
 }
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"pestle/campaign/result"
-	"pestle/checker"
 	"pestle/internal/rundir"
 	"pestle/internal/worlds"
 	"pestle/reports/subject"
@@ -21,7 +20,8 @@ func upgradeCampaign(dir string, c *result.Campaign) error {
 	lacksSubject := slices.ContainsFunc(c.Scenarios, func(s result.Scenario) bool { return s.Subject == nil })
 	var records []result.Record
 	var err error
-	if lacksTarget || lacksSubject || c.MixesEvidence() {
+	groupsCauses := len(c.Findings) > 0 && c.Findings[0].WorstIn == 0
+	if lacksTarget || lacksSubject || groupsCauses || c.MixesEvidence() {
 		_, records, err = Records(dir) // only deriveTotals cannot do without them
 	}
 	if lacksTarget {
@@ -33,15 +33,18 @@ func upgradeCampaign(dir string, c *result.Campaign) error {
 	if c.MixesEvidence() {
 		separateEvidence(c, records)
 	}
+	if groupsCauses {
+		separateCauses(c, records)
+	}
 	for i := range c.Scenarios {
 		s := &c.Scenarios[i]
 		if s.Subject == nil {
 			deriveSubject(dir, s, records)
 		}
 		correctInstalled(s.Subject)
-		s.Hazards = withLaterHazards(s.Hazards)
+		s.Hazards = s.Decide(upgradeHazards(s.Hazards))
 		if s.Conclusive != nil {
-			s.Conclusive.Hazards = withLaterHazards(s.Conclusive.Hazards)
+			s.Conclusive.Hazards = s.Decide(upgradeHazards(s.Conclusive.Hazards))
 		}
 	}
 	return nil
@@ -131,15 +134,4 @@ func correctInstalled(s *subject.Subject) {
 			s.Parts[i].Installed = false
 		}
 	}
-}
-
-// withLaterHazards adds the hazards that release 0.8.0 did not have. A later release lists
-// graceful-stop for every broker.
-func withLaterHazards(list []checker.Hazard) []checker.Hazard {
-	isGracefulStop := func(h checker.Hazard) bool { return h.Name == checker.HazardGracefulStop }
-	if len(list) == 0 || slices.ContainsFunc(list, isGracefulStop) {
-		return list
-	}
-	const limit = "Release 0.8.0, which ran the campaign, does not record it."
-	return checker.AddHazards(list, []checker.Hazard{{Name: checker.HazardGracefulStop, Limit: limit}, {Name: checker.HazardDelayedMessages, Limit: limit}})
 }

@@ -4,11 +4,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"pestle/campaign/result"
-	"pestle/checker"
 )
 
 func TestTargetOfFirstReleaseComesFromThePlan(t *testing.T) {
@@ -24,17 +22,5 @@ func writePlan(t *testing.T, dir, text string) {
 	t.Helper()
 	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "plan.json"), []byte(text), 0o644)); err != nil {
 		t.Fatal(err)
-	}
-}
-
-func TestOnlyAnOldListOfHazardsGetsTheLaterOnes(t *testing.T) {
-	old := []checker.Hazard{{Name: checker.HazardPowerLoss, Tested: true}}
-	limited := slices.DeleteFunc(withLaterHazards(old), func(h checker.Hazard) bool { return h.Tested || h.Limit == "" })
-	if len(limited) != 2 {
-		t.Errorf("the added hazards are %+v, want two untested ones with a limit", limited)
-	}
-	later := append(old, checker.Hazard{Name: checker.HazardGracefulStop})
-	if got := withLaterHazards(later); len(got) != len(later) {
-		t.Errorf("a later release's list became %+v", got)
 	}
 }

@@ -14,10 +14,11 @@ import (
 // one, is followed back.
 const maxDerivations = 16
 
-// recoverLineage gives a verdict its settings, and says whether the run was shrunk. The first releases
+// recoverLineage gives a verdict its settings, and says whether the run was replayed or shrunk. Earlier releases
 // did not record that. It follows from the command in the verdict and, for a replay or a shrunk
 // run, from the run that it was made from, as long as that directory can be found.
 func recoverLineage(dir string, run *reports.VerdictFile) {
+	run.Replayed = run.Replayed || strings.HasPrefix(run.Command, "pestle replay ")
 	v := *run
 	for range maxDerivations {
 		run.Shrunk = run.Shrunk || v.Shrunk

@@ -28,7 +28,7 @@ func Records(dir string) (*Identity, []result.Record, error) {
 	id, lines, err := AllRecords(dir)
 	records := LedgerOf(lines).Records
 	for i := range records {
-		records[i].Hazards = withLaterHazards(records[i].Hazards)
+		records[i].Hazards = upgradeHazards(records[i].Hazards)
 	}
 	return id, records, err
 }

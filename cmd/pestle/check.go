@@ -54,7 +54,10 @@ type checkLine struct {
 }
 
 func checkPath(cmd *cobra.Command, path string, f outputFlags) error {
-	found, err := campaign.Inspect(path)
+	found, err := campaign.Inspect(cmd.Context(), path)
+	if err != nil && cmd.Context().Err() != nil {
+		return &exitError{Code: reports.Inconclusive.ExitCode(), Err: errors.New("interrupted before the end of the history")}
+	}
 	line := checkLine{VerdictFile: found.File, Warnings: found.Warnings}
 	problem := found.Invalid
 	if err != nil {

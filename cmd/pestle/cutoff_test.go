@@ -121,7 +121,7 @@ func TestTheGateCountsEveryRunOfCampaignsThatAreCutOff(t *testing.T) {
 			t.Parallel()
 			c := &cutter{T: t, dir: t.TempDir(), random: rand.New(rand.NewPCG(uint64(seed), 1))}
 			write(t, filepath.Join(c.dir, "orders.yaml"), crashOnce)
-			write(t, filepath.Join(c.dir, "gate.yaml"), "targets: [{kind: pestle, seeds: 1, max_inconclusive: 100%, properties: [no-data-corruption]}]")
+			write(t, filepath.Join(c.dir, "gate.yaml"), "targets: [{kind: pestle, seeds: 1, max_inconclusive: 100%, hazards: [node-crash], accept: [node-crash], properties: [no-data-corruption]}]")
 			shards := []string{"shards/1", "shards/2"}
 			crashing := c.random.IntN(len(shards))
 			for i, out := range shards {

@@ -26,24 +26,22 @@ func gateCommand() *cobra.Command {
 		label       subjectLabel
 	)
 	cmd := &cobra.Command{
-		Use:   "gate --policy FILE CAMPAIGN…",
-		Short: "Check campaigns against a release policy",
-		Long: `Gate checks finished campaigns against a policy file. The policy lists the required
-properties, minimum numbers of runs, messages and faults, time limits, controls
-(unsafe configurations that must fail) and temporarily allowed findings. The gate
-runs no tests. It ignores history.db among its arguments, so campaigns/* works. A
-campaign that has not finished or lacks a shard counts as not enough evidence.
-An inconclusive run is no evidence, and by default at most 10 % of a scenario's
-runs may be inconclusive.
+		Use:   "gate CAMPAIGN…",
+		Short: "Decide from campaigns whether to release",
+		Long: `Gate decides from finished campaigns whether a release may ship. It runs no tests.
 
-The decision starts with what was tested and what was not. A fault that was
-replaced by a weaker one, or a program that has changed since its campaign, blocks
-the gate until the policy accepts it.
+Without --policy, it requires the runs' properties in four conclusive runs, which
+together test every hazard. It prints that policy, so that you can start your own
+from it. A policy can also set minimum numbers of runs, messages and faults, time
+limits, controls (unsafe configurations that must fail), and allow known findings
+for a time.
 
-A minimal policy:
+An inconclusive run is no evidence, and neither is a campaign that has not finished
+or lacks a shard. The gate ignores history.db among its arguments, so campaigns/* works.
 
-  targets:
-    - {kind: pestle, seeds: 100, hazards: all, properties: [no-data-loss]}
+A hazard or a standard fault that no run has tested blocks the gate until you run
+the command that it prints, or the policy accepts that gap by name. So does a program
+that has changed since its campaign.
 
 --out writes gate.html, gate.json, junit.xml, gate.sarif and summary.md (for a pull
 request) to a directory. The decision is also recorded in the history.db next to the
@@ -52,9 +50,10 @@ policy keys, and docs/guides/ci.md has pipelines for GitHub Actions and GitLab.
 
 Exit codes: 0 green, 1 red, 2 a harness error, 3 not enough evidence,
 64 usage error.`,
-		Example: `  pestle campaign first-light --seeds 2 --out campaigns/first
-  echo 'targets: [{kind: pestle, seeds: 2, properties: [no-data-loss]}]' > gate.yaml
-  pestle gate --policy gate.yaml campaigns/* --out gate`,
+		Example: `  pestle campaign hazards --seeds 4 --out nightly
+  pestle gate nightly --out gate
+  echo 'targets: [{kind: pestle, seeds: 4, properties: [no-data-loss]}]' > gate.yaml
+  pestle gate --policy gate.yaml nightly`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkDecisionDir(out); err != nil {
@@ -63,40 +62,55 @@ Exit codes: 0 green, 1 red, 2 a harness error, 3 not enough evidence,
 			if err := removeDecision(out); err != nil {
 				return harness(err)
 			}
-			p, err := gate.Load(policy)
-			if err != nil {
-				return err
+			if policy == "" && cmd.Flags().Changed("policy") {
+				return errors.New("--policy is empty; name a file, or leave the flag out for the default policy")
 			}
-			p.Subject = cmp.Or(string(label), p.Subject)
 			dirs, err := campaignDirs(args)
 			if err != nil {
 				return err
 			}
-			return decide(cmd, p, slices.DeleteFunc(dirs, func(dir string) bool { return isDecisionDir(dir, out) }), out, asJSON)
+			campaigns, err := readCampaigns(slices.DeleteFunc(dirs, func(dir string) bool { return isDecisionDir(dir, out) }))
+			if err != nil {
+				return err
+			}
+			p, err := policyFor(policy, campaigns)
+			if err != nil {
+				return err
+			}
+			p.Subject = cmp.Or(string(label), p.Subject)
+			return decide(cmd, p, campaigns, out, asJSON)
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&policy, "policy", "", "policy `file` (YAML)")
+	flags.StringVar(&policy, "policy", "", "policy `file` (YAML); without it, the default policy applies")
 	flags.StringVar(&out, "out", "", "`directory` for the HTML, JSON, JUnit, SARIF and Markdown reports")
 	flags.Var(&label, "subject", "require that the campaigns were run with this --subject `label`")
 	flags.BoolVar(&asJSON, "json", false, "print the decision as the last line on standard output, as one JSON object")
-	if err := cmd.MarkFlagRequired("policy"); err != nil {
-		panic(err) // fails only if the flag is not defined
-	}
 	return cmd
+}
+
+func readCampaigns(dirs []string) (campaigns []gate.Campaign, err error) {
+	for _, dir := range dirs {
+		c, err := gate.Read(dir, fleet.Local{})
+		if err != nil {
+			return nil, err
+		}
+		campaigns = append(campaigns, c)
+	}
+	return campaigns, nil
+}
+
+// policyFor returns the policy in a file, or the default policy of the campaigns if file is "".
+func policyFor(file string, campaigns []gate.Campaign) (gate.Policy, error) {
+	if file == "" {
+		return gate.DefaultPolicy(campaigns)
+	}
+	return gate.Load(file)
 }
 
 // decide checks campaigns against a release policy and prints the decision. It also writes
 // the decision's report files, unless the output directory is "".
-func decide(cmd *cobra.Command, p gate.Policy, dirs []string, out string, asJSON bool) error {
-	var campaigns []gate.Campaign
-	for _, dir := range dirs {
-		c, err := gate.Read(dir, fleet.Local{})
-		if err != nil {
-			return err
-		}
-		campaigns = append(campaigns, c)
-	}
+func decide(cmd *cobra.Command, p gate.Policy, campaigns []gate.Campaign, out string, asJSON bool) error {
 	d := gate.Decide(p, campaigns, time.Now().UTC())
 	report := ""
 	if out != "" {

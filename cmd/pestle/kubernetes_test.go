@@ -20,7 +20,7 @@ const awkwardFile = "my scenarios/$(JOB_COMPLETION_INDEX) $$: #'\".yaml"
 func userFolder(t *testing.T) string {
 	dir := t.TempDir()
 	mustWrite(t, filepath.Join(dir, awkwardFile), tinyScenario)
-	mustWrite(t, filepath.Join(dir, "gate.yaml"), "targets: [{kind: pestle, seeds: 3, properties: [no-data-loss]}]\r\n"+
+	mustWrite(t, filepath.Join(dir, "gate.yaml"), "targets: [{kind: pestle, seeds: 3, hazards: [node-crash], accept: [node-crash], properties: [no-data-loss]}]\r\n"+
 		"controls: [{scenario: tiny, set: target.durability=memory, property: no-data-loss}]\r\n")
 	return dir
 }

@@ -92,7 +92,11 @@ func (f campaignFlags) mergeAndGate(cmd *cobra.Command, args, controls []string)
 		return verdict
 	}
 	fmt.Fprintln(cmd.OutOrStdout())
-	return decide(cmd, policy, append(dirs, merged.out), filepath.Join(f.out, "gate"), false)
+	campaigns, err := readCampaigns(append(dirs, merged.out))
+	if err != nil {
+		return err
+	}
+	return decide(cmd, policy, campaigns, filepath.Join(f.out, "gate"), false)
 }
 
 // controlFlags returns the campaign flags for running a control, a scenario that the gate

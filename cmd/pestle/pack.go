@@ -24,8 +24,8 @@ pasted into an issue. It says what was violated, with which version and settings
 often, what the baseline showed, and how to reproduce it. The archive also has the
 scenario, the plan, the report, the brokers' own view, their configuration and logs.
 
-The rate comes from a campaign. The baseline is a run or campaign that should not show
-the finding, such as the same scenario on a fixed release. If either is missing, the
+The rate comes from a campaign, or from pestle shrink. The baseline is a run or campaign
+that should not show the finding, such as the same scenario on a fixed release. If either is missing, the
 README says so, and pack prints the commands that measure it.
 
 Data directories, key files and secrets.json are never packed. Passwords, tokens and
@@ -68,7 +68,7 @@ finding or cannot be read.`,
 		},
 	}
 	cmd.Flags().StringVar(&o.Baseline, "baseline", "", "the `directory` of a run or campaign that should not show the finding")
-	cmd.Flags().StringVar(&o.Finding, "finding", "", "the `fingerprint` of the finding (default: the most frequent one, or a run's main violation)")
+	cmd.Flags().StringVar(&o.Finding, "finding", "", "the `fingerprint` of the finding (default: the first of a campaign, or a run's main violation)")
 	cmd.Flags().StringVar(&o.Scenario, "scenario", "", "the scenario's `file`, if it has moved since the run")
 	cmd.Flags().StringVar(&o.Out, "out", "", "the `file` to write (default: finding-SCENARIO-SEED.tar.gz)")
 	cmd.Flags().BoolVar(&o.IncludePrivate, "include-private", false, "write the archive of a vm run's files even if some are private, such as ~/.pgpass")

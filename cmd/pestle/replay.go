@@ -174,6 +174,7 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 	if recorded.Command != "" { // a run without a verdict has no record of its --set overrides
 		o.Lineage = campaign.LineageOf(recorded)
 	}
+	o.Lineage.Replayed = true
 	f.current = f.current || f.only != "" && recorded.VM != nil
 	if err := cmp.Or(f.checkOnly(plan), f.checkEmulated(run, recorded)); err != nil {
 		return err

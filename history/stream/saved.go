@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -25,10 +26,11 @@ func (p Place) String() string { return fmt.Sprintf("%s:%d", p.Path, p.Line) }
 // editor or written by another program: byte order marks, line endings, blank lines
 // and a missing final newline make no difference.
 type Saved struct {
-	paths []string
-	ofRun bool
-	at    Place
-	torn  []Place
+	stopped func() error // returns why a walk must end, if it must; may be nil
+	paths   []string
+	ofRun   bool
+	at      Place
+	torn    []Place
 }
 
 // OpenFile returns the history in one file, whose lines are in merged order.
@@ -114,7 +116,10 @@ func (s *Saved) Walk(do func(*history.Event) error) error {
 			sources = append(sources, from)
 		}
 	}
-	for len(sources) > 0 {
+	for events := 0; len(sources) > 0; events++ {
+		if events%1024 == 0 && s.stopped != nil && s.stopped() != nil {
+			return s.stopped()
+		}
 		first := 0
 		for i, from := range sources {
 			if t := sources[first].t; from.t < t || from.t == t && from.events[0].Before(&sources[first].events[0]) {
@@ -162,3 +167,6 @@ func (s *Saved) refill(from *source) error {
 	}
 	return nil
 }
+
+// StopWith makes every walk end when ctx does, with its cause as the error.
+func (s *Saved) StopWith(ctx context.Context) { s.stopped = func() error { return context.Cause(ctx) } }

@@ -163,7 +163,7 @@ func headline(c result.Campaign) string {
 		done = fmt.Sprintf("%s of %s (%s)", format.Number(r.Done), format.Counted(asked(c), "run"), endedWords(c))
 	}
 	if len(c.Findings) > 0 {
-		return fmt.Sprintf("%s: %s. The failures are grouped into %s.", done, r.Text(), format.Counted(int64(len(c.Findings)), "finding"))
+		return fmt.Sprintf("%s: %s. The failures have %s.", done, r.Text(), format.Counted(int64(len(c.Findings)), "finding"))
 	}
 	if c.Status == reports.Inconclusive && r.Inconclusive > 0 {
 		return done + ": " + r.Text() + ". The campaign is inconclusive, because not every run had enough evidence."

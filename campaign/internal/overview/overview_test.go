@@ -93,8 +93,8 @@ func TestHeadline(t *testing.T) {
 		want     string
 	}{
 		{campaign(2_000, 2_000, 0, 0, 0, result.EndedDone), "2,000 runs: 2,000 passed."},
-		{campaign(2_000, 1_985, 12, 2, 1, result.EndedDone), "2,000 runs: 1,985 passed, 12 failed, 2 inconclusive, 1 with a harness error. The failures are grouped into 2 findings."},
-		{campaign(7, 6, 1, 0, 0, result.EndedFinding), "7 of 2,000 runs (stopped at the first finding): 6 passed, 1 failed. The failures are grouped into 2 findings."},
+		{campaign(2_000, 1_985, 12, 2, 1, result.EndedDone), "2,000 runs: 1,985 passed, 12 failed, 2 inconclusive, 1 with a harness error. The failures have 2 findings."},
+		{campaign(7, 6, 1, 0, 0, result.EndedFinding), "7 of 2,000 runs (stopped at the first finding): 6 passed, 1 failed. The failures have 2 findings."},
 		{campaign(7, 7, 0, 0, 0, result.EndedBudget), "7 of 2,000 runs (the time budget ran out): 7 passed."},
 		{campaign(0, 0, 0, 0, 0, result.EndedInterrupted), "No run finished: interrupted."},
 	} {

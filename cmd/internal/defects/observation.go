@@ -25,12 +25,14 @@ type hazardList []struct {
 	Name   string
 	Tested bool
 	Limit  string
+	Needs  string
 }
 
 func (o *observation) addHazards(list hazardList) {
 	for _, h := range list {
 		o.Tested[h.Name] = h.Tested
-		if h.Limit != "" && !h.Tested {
+		needsMoreThanSeeds := h.Limit != "" || h.Needs != "" && h.Needs != "seeds"
+		if needsMoreThanSeeds && !h.Tested {
 			o.Limited = append(o.Limited, h.Name)
 		}
 	}

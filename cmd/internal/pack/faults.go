@@ -23,7 +23,7 @@ type injected struct {
 }
 
 // faultsOf reads the faults from the history of the run in dir. faults.ndjson would not do,
-// because its times are not on the clock of the violations and the logs.
+// because it names only one target of a fault.
 func faultsOf(dir string) (list []injected, err error) {
 	start := int64(-1)
 	err = stream.Walk(dir, func(e *history.Event) error {
@@ -49,7 +49,7 @@ func faultsOf(dir string) (list []injected, err error) {
 }
 
 // describeFaults lists the faults as steps that a maintainer can repeat by hand. Of a long list,
-// it keeps the last ones before the violation.
+// it keeps the last ones up to the first suspect, or else up to the violation.
 func (p *packer) describeFaults(m *markdown) {
 	f := p.finding
 	all, err := faultsOf(f.Dir)
@@ -59,6 +59,13 @@ func (p *packer) describeFaults(m *markdown) {
 	end := len(all)
 	for f.violated() && end > readmeFaults && all[end-1].from > f.violation.T {
 		end--
+	}
+	if x := f.Run.ExplanationOf(f.cause.Property, f.cause.Code); x != nil && len(x.Suspects) > 0 {
+		isSuspect := func(one injected) bool { return one.ref == x.Suspects[0].Fault }
+		if at := slices.IndexFunc(all, isSuspect); at >= 0 {
+			const after = 3 // the rest of its episode
+			end = min(len(all), max(readmeFaults, at+1+after))
+		}
 	}
 	shown := all[max(0, end-readmeFaults):end]
 	var lines []string

@@ -10,8 +10,10 @@ import (
 
 	"pestle/campaign"
 	"pestle/campaign/result"
+	"pestle/campaign/shrink"
 	"pestle/campaign/stored"
 	"pestle/checker"
+	"pestle/internal/document"
 	"pestle/internal/format"
 	"pestle/internal/rate"
 	"pestle/internal/worlds"
@@ -197,6 +199,16 @@ func (f finding) shownBy(run campaign.Saved) bool {
 		}
 	}
 	return false
+}
+
+// shrunkRate returns how often the finding occurred when pestle shrink repeated the run's plan, or nil.
+func (f finding) shrunkRate() *Sample {
+	report, err := document.Read[shrink.Report](filepath.Join(f.Dir, shrink.ReportName), shrink.ReportSchema)
+	isOurs := report.Property == f.cause.Property && report.Code == f.cause.Code
+	if err != nil || !isOurs || report.Rate.N == 0 {
+		return nil
+	}
+	return &Sample{Scenario: f.Run.Scenario, Versions: []string{versionOf(f.Run)}, Settings: []string{}, Rate: report.Rate}
 }
 
 // errNotCounted means that a campaign cannot say how often a finding occurred.

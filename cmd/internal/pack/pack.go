@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"pestle/campaign"
+	"pestle/campaign/shrink"
 	"pestle/internal/document"
 	"pestle/internal/format"
 	"pestle/internal/rundir"
@@ -184,7 +185,7 @@ func (p *packer) read(name string, limit int64) ([]byte, error) {
 	return root.ReadFile(name)
 }
 
-// measure counts the finding in the run's campaign and in the baseline.
+// measure counts the finding in the run's campaign or in the runs of its shrunk plan, and in the baseline.
 func (p *packer) measure(o Options) (err error) {
 	if f := p.finding; f.campaign != "" && f.violated() {
 		if p.Rate, err = f.sample(f.campaign); err != nil {
@@ -192,6 +193,9 @@ func (p *packer) measure(o Options) (err error) {
 		} else if p.Rate.Rate.K == 0 || p.Rate.Rate.N < 2 || f.Plan.Files != nil {
 			p.Rate = nil // one run or a sweep gives no rate, and a campaign does not count every violation
 		}
+	}
+	if measured := p.finding.shrunkRate(); measured != nil {
+		p.Rate = measured
 	}
 	if o.Baseline == "" {
 		return nil
@@ -267,6 +271,10 @@ func (p *packer) addScenario(o Options) error {
 		p.omit("The run's client program, and its system file if it has one, are not in the archive. They are needed to reproduce the run.")
 	}
 	name, source, err := p.finding.scenario(o.Scenario, p.settings)
+	if shrunk, _ := p.read(shrink.ScenarioName, maxTotal/4); shrunk != nil && p.finding.Run.Shrunk && o.Scenario == "" {
+		name, source, err = filepath.Join(p.finding.Dir, shrink.ScenarioName), shrunk, nil
+		p.settings = nil // the file has them
+	}
 	switch {
 	case err == nil:
 		p.scenario = name

@@ -317,7 +317,9 @@ func (p *packer) packedScenario() string {
 
 func (p *packer) describeRate(m *markdown) {
 	m.heading("Rate and baseline")
-	if p.Rate != nil {
+	if p.finding.shrunkRate() != nil {
+		m.paragraph("Rate of the shrunk plan: " + p.Rate.String() + ".")
+	} else if p.Rate != nil {
 		m.paragraph("Rate over the scenario's seeds: " + p.Rate.String() + ".")
 	} else {
 		m.paragraph("The rate was not measured: this report rests on one run. To measure it:")

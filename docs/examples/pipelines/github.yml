@@ -10,8 +10,8 @@ permissions:
   security-events: write # to list findings under "Code scanning"
 env:
   PESTLE_REPOSITORY: ${{ vars.PESTLE_REPOSITORY }}
-  PESTLE_REF: HEAD # pin a tag or a commit
-  SYSTEM: "" # the broker to install, such as kafka; empty for Pestle's own
+  PESTLE_REF: ${{ vars.PESTLE_REF || 'HEAD' }} # pin a tag or a commit
+  SYSTEM: ${{ vars.SYSTEM }} # the broker to install, such as kafka; empty for Pestle's own
 jobs:
   gate:
     runs-on: ubuntu-latest
@@ -27,7 +27,7 @@ jobs:
           go-version-file: .pestle/go.mod
           cache-dependency-path: .pestle/go.sum
       - name: Build Pestle
-        run: go build -C .pestle -o ../pestle ./cmd/pestle
+        run: GOWORK=off go build -C .pestle -o ../pestle ./cmd/pestle
       - name: Install the broker
         run: test -z "$SYSTEM" || (sudo apt-get update && ./pestle systems install "$SYSTEM")
       - name: Campaign

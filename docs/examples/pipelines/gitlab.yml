@@ -8,7 +8,7 @@ gate:
   script:
     - git clone "$PESTLE_REPOSITORY" .pestle
     - git -C .pestle checkout "$PESTLE_REF"
-    - go build -C .pestle -o ../pestle ./cmd/pestle
+    - GOWORK=off go build -C .pestle -o ../pestle ./cmd/pestle
     - test -z "$SYSTEM" || apt-get update
     - case "$SYSTEM" in kafka* | activemq*) apt-get install -y maven default-jdk-headless ;; esac
     - test -z "$SYSTEM" || ./pestle systems install "$SYSTEM"

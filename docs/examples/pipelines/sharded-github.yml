@@ -7,8 +7,8 @@ permissions:
   contents: read
 env:
   PESTLE_REPOSITORY: ${{ vars.PESTLE_REPOSITORY }}
-  PESTLE_REF: HEAD # pin a tag or a commit
-  SYSTEM: "" # the broker to install, such as kafka; empty for Pestle's own
+  PESTLE_REF: ${{ vars.PESTLE_REF || 'HEAD' }} # pin a tag or a commit
+  SYSTEM: ${{ vars.SYSTEM }} # the broker to install, such as kafka; empty for Pestle's own
 jobs:
   build:
     runs-on: ubuntu-latest
@@ -20,7 +20,7 @@ jobs:
         with:
           go-version-file: .pestle/go.mod
           cache-dependency-path: .pestle/go.sum
-      - run: go build -C .pestle -o ../pestle ./cmd/pestle
+      - run: GOWORK=off go build -C .pestle -o ../pestle ./cmd/pestle
       - uses: actions/upload-artifact@v6
         with:
           name: pestle

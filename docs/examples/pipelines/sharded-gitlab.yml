@@ -10,7 +10,7 @@ build:
   script:
     - git clone "$PESTLE_REPOSITORY" .pestle
     - git -C .pestle checkout "$PESTLE_REF"
-    - go build -C .pestle -o ../pestle ./cmd/pestle
+    - GOWORK=off go build -C .pestle -o ../pestle ./cmd/pestle
   artifacts:
     paths:
       - pestle
