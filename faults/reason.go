@@ -8,23 +8,23 @@ type Reason string
 // The reasons why a fault did not take effect. Programs read them from verdict.json, so a
 // value never changes.
 const (
-	ReasonTriggerNotReached Reason = "trigger-not-reached"
-	ReasonTooManyAway       Reason = "too-many-brokers-away"
-	ReasonNoSelectorMatch   Reason = "no-selector-match"
-	ReasonTargetBusy        Reason = "target-busy"
-	ReasonTargetAbsent      Reason = "target-absent"
-	ReasonTargetStarting    Reason = "target-starting"
-	ReasonNoTimeLeft        Reason = "no-time-left"
-	ReasonNotDue            Reason = "not-due"
-	ReasonNoEffect          Reason = "no-effect"
-	ReasonContradicted      Reason = "target-kept-working"
-	ReasonUnsupported       Reason = "unsupported"
-	ReasonChaosNotStarted   Reason = "chaos-not-started"
-	ReasonClusterSize       Reason = "cluster-size"
-	ReasonRefused           Reason = "refused"
-	ReasonNotRecovered      Reason = "not-recovered"
-	ReasonNotNeeded         Reason = "not-needed"
-	ReasonUnknown           Reason = "unknown"
+	ReasonTriggerNotReached Reason = "trigger-not-reached"   // The event in its key after never happened.
+	ReasonTooManyAway       Reason = "too-many-brokers-away" // It would have taken down more brokers at once than the scenario allows.
+	ReasonNoSelectorMatch   Reason = "no-selector-match"     // No process matched; for example, there was no leader.
+	ReasonTargetBusy        Reason = "target-busy"           // Its target was still under another fault.
+	ReasonTargetAbsent      Reason = "target-absent"         // Its target was not running.
+	ReasonTargetStarting    Reason = "target-starting"       // It hit an instance of an application that had not started to work.
+	ReasonNoTimeLeft        Reason = "no-time-left"          // It did not fit into the rest of the chaos phase.
+	ReasonNotDue            Reason = "not-due"               // The run or its chaos phase ended before it was due.
+	ReasonNoEffect          Reason = "no-effect"             // It was injected, but affected nothing.
+	ReasonContradicted      Reason = "target-kept-working"   // The history shows that its target kept working.
+	ReasonUnsupported       Reason = "unsupported"           // This world cannot inject it. The run is inconclusive.
+	ReasonChaosNotStarted   Reason = "chaos-not-started"     // The run ended before the chaos phase.
+	ReasonClusterSize       Reason = "cluster-size"          // The cluster already had its smallest or largest size.
+	ReasonRefused           Reason = "refused"               // The system refused the operation, for a reason that it documents.
+	ReasonNotRecovered      Reason = "not-recovered"         // The brokers had not recovered from earlier faults.
+	ReasonNotNeeded         Reason = "not-needed"            // The broker served again after a disk error without this restart.
+	ReasonUnknown           Reason = "unknown"               // The harness was killed, or the stored campaign has no reasons.
 )
 
 // Sentence returns a human-readable explanation of the reason. Its wording may change.

@@ -1,6 +1,20 @@
 package reports
 
-// StepCode identifies a kind of step in a failure timeline.
+// StepCode identifies a kind of step in a failure timeline. Most names say what happened. The others are:
+//
+//   - note: another history line about the message.
+//   - broker-logged: a crash or a serious entry in a broker's log, once for each group of entries.
+//   - application-logged, effect: a log line of the application that names the message, and an effect
+//     of the message that was found or has disappeared.
+//   - violation: the violation is detected. This is always the last step.
+//
+// Only a simulated run has these:
+//
+//   - leader-elected: a broker begins to lead a data group.
+//   - stored, stored-twice: a broker has synced the message, or writes it to a second place.
+//   - not-replicated: a broker sends the message to a peer, and it does not arrive.
+//   - lost-in-memory, lost-unsynced: a broker goes down before it has written or synced the message.
+//   - lost-channel: a restarted broker lacks the violation's channel, which it had before.
 type StepCode string
 
 // The kinds of steps. Programs read them from JSON files, so a value never changes.

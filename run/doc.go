@@ -20,6 +20,20 @@
 // continues to its verdict. A run ends early only if the harness itself fails, if no majority of
 // the brokers is left, if the brokers do not serve again, or if it has made no progress for several minutes.
 //
+// # The life cycle of a fault
+//
+//   - Before the run, the host reports which faults it can inject. The others are skipped, and the
+//     run cannot pass.
+//   - A fault takes effect when it changes something, such as a packet or a write. The component
+//     that makes the change reports it; the request is no evidence.
+//   - The history shows a fault before its consequences. Each affected process or link gets its own
+//     line, with a time no later than the first change. The harness holds back its later lines until
+//     that time is known (run/driver/historywriter.go).
+//   - A fault that has had no effect by its planned end is extended for a while. If it never takes
+//     effect, it gets no history line and no result depends on it.
+//   - A fault ends when the harness has undone it. The target's recovery time and quiet windows are
+//     counted from then.
+//
 // # Episodes
 //
 // scenarios/episode_space.go lists the episodes that a plan can have, episode_draw.go chooses

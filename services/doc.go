@@ -41,6 +41,16 @@
 // the event loop, run/client/service.go makes a producer of its sender, and compose is its host
 // for a project.
 //
+// # A crash before a step
+//
+//  1. services/trials arms the tracers, and has a producer send an input.
+//  2. A thread reaches the step, and its tracer holds it.
+//  3. The run's state machine kills the instance, and restarts it.
+//  4. trials waits for the missing effects, and then sends new inputs to see whether the service has
+//     recovered. It learns of each event only from a note in the history.
+//  5. After the last trial, the checker compares the inputs with the effects, and names the trial that
+//     explains a difference.
+//
 // # Learning from an example
 //
 // pestle init --example starts a copy with all of the team's services traced, but without the

@@ -38,7 +38,7 @@ faults, and checks every message. It includes a replicated broker of its own.`,
   # Run a campaign, reproduce a failure from its seed, and gate a release:
   pestle campaign hazards --world docker --seeds 4 --out nightly  # needs Docker
   pestle run first-light --seed 7 --set target.durability=memory  # exit 1
-  pestle gate nightly   # needs a policy; see its --help
+  pestle gate nightly   # needs a campaign
   pestle init --app go   # write an example service, and a test of it
   pestle broker          # run Pestle's broker; needs the ports 4150 and 4151`,
 		SilenceUsage:  true,

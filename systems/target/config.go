@@ -10,6 +10,14 @@ import (
 
 // This file handles target.config.
 
+// ConfigFile is a configuration file, with what it shows of its setup.
+type ConfigFile struct {
+	Config
+	Kind     string
+	Nodes    int    // 1, or 3 if the file belongs to a cluster
+	WhyNodes string // a clause that gives the evidence
+}
+
 // Config is the owner's configuration file of the brokers, as it was when the scenario was read. It has
 // no comments, and none of the settings that tie it to a machine.
 type Config struct {

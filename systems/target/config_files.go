@@ -17,14 +17,6 @@ const DefinitionsName = conffile.DefinitionsName
 // JavaProperties returns the last value of each key in the text of a Java properties file.
 func JavaProperties(text string) map[string]string { return conffile.Properties(text) }
 
-// ConfigFile is a configuration file, with what it shows of its setup.
-type ConfigFile struct {
-	Config
-	Kind     string
-	Nodes    int    // 1, or 3 if the file belongs to a cluster
-	WhyNodes string // a clause that gives the evidence
-}
-
 // ReadConfig reads a broker's configuration file and those that it includes. If kind is "", the name and
 // the content of the file decide it.
 func ReadConfig(kind, path string) (ConfigFile, error) {

@@ -2,6 +2,25 @@
 //
 // It reads the whole merged history, because the deliveries of other messages show when a channel had
 // passed a lost one. Other packages use it as reports.SuspectWatch.
+//
+// A harmful fault is one that ends a broker, damages its data or changes the cluster. The suspects
+// depend on the violation:
+//
+//   - A message is lost or damaged: the harmful faults from its ack or last delivery until its channel
+//     delivers a message that was behind it, and a partition or a failing disk at the time of the ack.
+//     The earliest is the most likely. If every ack called the message a duplicate, the period begins
+//     at the first send.
+//   - A message is out of order, or a position is reused: the same kinds of fault, between the ack of
+//     the older message and the violation.
+//   - A broker does not come back: the fault that ended it, and the disk errors since it was last ready.
+//   - A finished message is delivered again: the last harmful fault.
+//   - A backlog is not delivered: the first fault on a broker or the consumer after the last delivery
+//     of the oldest message. If that message was never delivered, the last fault before it.
+//   - Any other: the last fault on a broker before the violation, and those that overlapped it.
+//
+// If a period has no such fault, the other faults on brokers in it are suspected, and then the last one
+// before it. A fault that had no effect, or began after the violation, is never a suspect. If some of
+// several suspects are the only suspect of another violation of the property, only those remain.
 package suspects
 
 import (

@@ -7,21 +7,22 @@ import (
 	"pestle/faults"
 )
 
-// Kind is a kind of deviation. Its values appear in saved schedules.
+// Kind is a kind of deviation. Its values appear in saved schedules. Each link, disk queue and client
+// connection is a first-in, first-out source of events.
 type Kind string
 
 const (
-	delay      Kind = "delay"
-	stall      Kind = "stall"
-	drop       Kind = "drop"
-	duplicate  Kind = "duplicate"
-	cut        Kind = "cut"
-	disconnect Kind = "disconnect"
-	crash      Kind = "crash"
-	outage     Kind = "outage"
-	kill       Kind = "kill"
-	tear       Kind = "tear"
-	blackout   Kind = "blackout"
+	delay      Kind = "delay"      // The events of the source go behind all other pending events.
+	stall      Kind = "stall"      // The source stands still for 1 s, which exceeds every election timeout.
+	drop       Kind = "drop"       // The frame is lost.
+	duplicate  Kind = "duplicate"  // The frame arrives now, and again 1 ms later.
+	cut        Kind = "cut"        // The node receives no frames for 1 s, but can send.
+	disconnect Kind = "disconnect" // The client's connection breaks, and its command is lost.
+	crash      Kind = "crash"      // The node, or the frame's sender, loses power and restarts at once.
+	outage     Kind = "outage"     // Like crash, with a restart after 1 s.
+	kill       Kind = "kill"       // At a sync, the process restarts. A later power loss still erases its unsynced writes.
+	tear       Kind = "tear"       // At a sync, the node loses power, and the first half of its last write survives.
+	blackout   Kind = "blackout"   // At a sync, all nodes lose power and restart at once.
 )
 
 // Kinds returns all kinds of deviation.
