@@ -39,13 +39,37 @@ func (c Cause) After(class string) Cause {
 // Covers reports whether a fingerprint in a policy names a finding with a current fingerprint. That of a
 // cause without a class names the cause in every class, and the causes that were split off from it.
 func Covers(named, fingerprint string) bool {
-	isIt := func(c Cause) bool { return c.Fingerprint == fingerprint }
-	for _, c := range Causes() {
-		if c.hasFingerprint(named) {
-			return isIt(c) || slices.ContainsFunc(c.inEachClass(), isIt) || slices.ContainsFunc(c.splitOff(), isIt)
-		}
+	if listed, ok := listedCauses[named]; ok {
+		return slices.Contains(listed.covers, fingerprint)
 	}
 	return named == fingerprint
+}
+
+// listedCause is a cause, with the current fingerprints that it names in a policy.
+type listedCause struct {
+	Cause
+	covers []string
+}
+
+// listedCauses has every cause under its fingerprint and its aliases, and after each class of faults. It never changes.
+var listedCauses = indexCauses()
+
+func indexCauses() map[string]listedCause {
+	index := map[string]listedCause{}
+	for _, c := range Causes() {
+		listed := listedCause{Cause: c, covers: []string{c.Fingerprint}}
+		for _, after := range c.inEachClass() {
+			index[after.Fingerprint] = listedCause{Cause: after, covers: []string{after.Fingerprint}}
+			listed.covers = append(listed.covers, after.Fingerprint)
+		}
+		for _, part := range c.splitOff() {
+			listed.covers = append(listed.covers, part.Fingerprint)
+		}
+		for _, name := range append([]string{c.Fingerprint}, c.Aliases...) {
+			index[name] = listed
+		}
+	}
+	return index
 }
 
 // splitOff returns the causes whose violations had the cause c in earlier releases.
@@ -105,14 +129,8 @@ func identifyIn(causes []Cause, property, code, sentence string) Cause {
 // CauseByFingerprint returns the listed cause that has this fingerprint, or had
 // it in an earlier release. The cause may be one after a class of faults.
 func CauseByFingerprint(fingerprint string) (Cause, bool) {
-	for _, c := range Causes() {
-		for _, each := range append(c.inEachClass(), c) {
-			if each.hasFingerprint(fingerprint) {
-				return each, true
-			}
-		}
-	}
-	return Cause{}, false
+	listed, ok := listedCauses[fingerprint]
+	return listed.Cause, ok
 }
 
 // CurrentFingerprint translates the fingerprint that an earlier release gave a cause into
