@@ -61,8 +61,6 @@ func TestProducer(t *testing.T) {
 2 down 1 refused
   close 1
   fail 1 not sent: broker-1: refused
-3 send 2 by 1003
-  fail 2 not sent: broker-1: refused
 51 timer
 52 timer
   dial 1
@@ -74,6 +72,19 @@ func TestProducer(t *testing.T) {
 154 send 3 by 160
 161 timer
   fail 3 not sent: no connection in time
+`},
+		"a send ends the pause, so that each try asks the broker": {1, `
+0 start
+  dial 1
+2 down 1 refused
+  close 1
+3 send 1 by 1003
+  dial 1
+4 up 1
+  write 1 IDENTIFY
+5 read 1 identified
+  connected broker-1
+  write 1 PUB orders m1
 `},
 		"what was handed to one that is lost is unknown": {1, `
 0 start

@@ -16,9 +16,13 @@ type send struct {
 }
 
 // send publishes over the current link, or queues the publish if the link is still
-// connecting. If the link is down, the send fails immediately.
+// connecting. It ends the link's backoff, because a try that failed without asking the broker
+// would count as the broker's outage. If the link stays down, the send fails immediately.
 func (c *Client) send(now int64, e *workload.Effect, fx *Effects) {
 	s := &send{Effect: *e}
+	if c.current.state == Backoff {
+		c.current.advance(now, waited, fx)
+	}
 	switch l := c.current; l.state {
 	case Disconnected, Backoff, Fatal:
 		s.report(workload.EvFail, history.CauseOther, "not sent: "+l.name()+": "+l.reason, fx)

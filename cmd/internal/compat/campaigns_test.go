@@ -62,10 +62,10 @@ func (r *release) checkCampaigns(t *testing.T) {
 	// Releases without the pestle gate command did not record every measurement that
 	// gate.yaml requires.
 	if r.has("decision") {
-		r.run(dir, "gate --policy gate.yaml campaigns/green campaigns/red", 0)
+		r.runGreenGate(t, dir, "gate --policy gate.yaml campaigns/green campaigns/red")
 	}
-	r.run(dir, "gate --policy strict.yaml campaigns/green", 0)
-	r.run(dir, "gate --policy strict.yaml merged/green", 0)
+	r.runGreenGate(t, dir, "gate --policy strict.yaml campaigns/green")
+	r.runGreenGate(t, dir, "gate --policy strict.yaml merged/green")
 	r.run(dir, "gate --policy strict.yaml campaigns/red", 1)
 
 	s := must(r.now.start(dir, "serve campaigns --listen 127.0.0.1:0"))(t)

@@ -80,7 +80,7 @@ func (r *release) checkEffects(t *testing.T) {
 	}
 	r.checkStoredRun(t, dir, effectsRun, "classes")
 	makeRecent(t, filepath.Join(dir, effectsCampaign))
-	r.run(dir, "gate --policy effects-gate.yaml "+effectsCampaign, pass)
+	r.runGreenGate(t, dir, "gate --policy effects-gate.yaml "+effectsCampaign)
 }
 
 // checkEffectsReplay replays the standard fault after which the service repeated an effect.

@@ -3,6 +3,7 @@ package compat
 import (
 	"encoding/json"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -17,18 +18,25 @@ func (r *release) checkSubject(t *testing.T) {
 	dir := r.unpack(t, storedPart)
 	makeRecent(t, filepath.Join(dir, "labelled", "application"))
 	r.run(dir, gate+" --subject another", fail)
-	if out, ok := r.run(dir, gate+" --json", pass); ok {
+	if out, ok := r.runGreenGate(t, dir, gate); ok {
 		then := readJSON[testedIn](t, dir, "labelled-decision", "gate.json")
 		r.compareJSON(t, "stored subject ", then.Tested, decode[testedIn](t, out.JSON()).Tested)
 	}
 
-	if out := r.now.Run(dir, gate); strings.Contains(out.Stdout, "app.py") {
+	if out := r.now.Run(dir, gate+" --json"); namesChange(t, out) {
 		r.broken("stored subject app.py", "the gate takes the unchanged file for changed:\n%s", out.Stdout)
 	}
 	if err := writeFile(filepath.Join(dir, "app.py"), []byte("# another service\n")); err != nil {
 		t.Fatal(err)
 	}
-	if out := r.now.Run(dir, gate); !strings.Contains(out.Stdout, "app.py") {
+	if out := r.now.Run(dir, gate+" --json"); !namesChange(t, out) {
 		r.broken("stored subject app.py", "the gate misses that the file has changed:\n%s", out.Stdout)
 	}
+}
+
+// namesChange reports whether a check of the gate's decision names the service's file.
+func namesChange(t *testing.T, out Output) bool {
+	t.Helper()
+	checks := decode[struct{ Results []gateCheck }](t, out.JSON()).Results
+	return slices.ContainsFunc(checks, func(c gateCheck) bool { return strings.Contains(c.Text, "app.py") })
 }

@@ -33,7 +33,7 @@ func (r *release) checkSweep(t *testing.T) {
 	}
 	dir := r.unpack(t, storedPart)
 	makeRecent(t, filepath.Join(dir, sweepCampaign))
-	r.run(dir, "gate --policy sweep-gate.yaml "+sweepCampaign, pass)
+	r.runGreenGate(t, dir, "gate --policy sweep-gate.yaml "+sweepCampaign)
 	then := readJSON[coverage](t, dir, sweepCampaign, "campaign.json")
 	if out, ok := r.run(dir, "merge "+sweepCampaign+" --out merged --json", pass); ok {
 		now := decode[coverage](t, out.JSON())
