@@ -63,6 +63,13 @@
 // everything that any broker had applied at the previous poll. A broker that stays behind violates
 // comes-back.
 //
+// # Limits of the waits
+//
+//   - A new cluster that does not form is restarted once before the run ends with a setup error.
+//   - One attempt of an administrative call may take 20 s.
+//   - Before the replicas are read, the consumers stop answering, and the producers send 20 more
+//     messages, or for 5 s. The read may take 70 s.
+//
 // # Every run ends
 //
 // A start, a stop, a fault and an administrative call each have a timeout. A

@@ -36,4 +36,11 @@
 // Simulated runs are checked in memory, with GOMAXPROCS=1, and write no files. Every
 // failing run and 5 % of the others, chosen by a hash of the seed, are run twice. A
 // different trace is a harness error that names the first differing event.
+//
+// # Runs at the same time
+//
+// Unless the user fixes their number, runs with real processes or containers start while all of them
+// fit into 60 % of the CPUs and of the free memory, up to four for each CPU and 64 in all. Runs of
+// Pestle's broker in Docker may fill 85 % of the CPUs. Fewer start once brokers have waited for a CPU.
+// capacity.go has the rules.
 package fleet

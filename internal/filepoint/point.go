@@ -6,6 +6,9 @@
 //	trial, err := filepoint.ParseTrial("file-error sync-dir appendonlydir compact-6 2")
 //	fmt.Println(trial.Describe()) // a failed sync of appendonlydir in a compaction
 //
+// The path is relative to the data directory, and is the new name for a rename. Numbers, UUIDs and long
+// random words in it become *. The path of a file without a name ends in "(unlinked)".
+//
 // A new system gets its points without any code. To add something else:
 //
 //   - A system call: Map it to an operation in faults/tracer/files_linux.go.

@@ -6,6 +6,9 @@
 //	losses.Add("broker-1", ondisk.Survey(dir, setupEnded)) // just before each power loss
 //	...
 //	gaps := losses.Gaps(brokers, "move the data there")
+//
+// The search in a file ends after 256 MiB, or after 1 MiB of zeros. Encrypted or compressed messages
+// are found as 128 bytes in a row that look random, so any other such data counts as messages too.
 package ondisk
 
 import (

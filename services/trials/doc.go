@@ -71,6 +71,9 @@
 //   - key-race: One input is sent. During the hold, SkipIDs advances the sender to the same key,
 //     and that input is the rival. Afterwards: the thread is released.
 //
+// A backlog has 6 to 16 inputs. An input stops failing before its hour is over once it has had 1,000
+// attempts, or the instances have exited 25 times.
+//
 // The key calls are known only after the kills at the steps, which show whether the effect exists
 // before each step. So the backlogs and the poison are listed for every step of the handler, and
 // trial.needless drops the others when their turn comes.

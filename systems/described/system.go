@@ -7,6 +7,15 @@
 //	defer system.StopAdmin()
 //	command, err := system.Command(node, site)
 //	ready, apart := system.Ready(ctx, node)
+//
+// # The nodes
+//
+// A template under files that begins with #! is written as an executable, so start can name it. Faults
+// do not reach the directory of those files. With target.running, only the client is used, and no node
+// starts.
+//
+// Signals reach a node's descendants. Pestle recognises one by its parent, its session, or the variable
+// PESTLE_PROCESS_TREE. A daemon that drops all three is out of reach.
 package described
 
 import (

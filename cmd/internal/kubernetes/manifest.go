@@ -2,6 +2,10 @@
 // indexed Job for the shards, a Job that merges their results and checks them against a
 // release policy, and a ConfigMap with the user's files. The package only writes text;
 // kubectl applies it.
+//
+// A pod that fails without a verdict is retried up to 5 times for a shard, and twice for the gate. An
+// eviction or a preemption does not count. The gate's Job runs each control of the policy in the
+// simulator, with at most 50 seeds. On a cluster of one node, a ReadWriteOnce claim is enough.
 package kubernetes
 
 import (

@@ -6,6 +6,8 @@
 //	for _, step := range report.Steps {
 //		fmt.Println(step.Status, step.Name, step.Got)
 //	}
+//
+// It does not test elections, or whether a cluster keeps serving while a node is down. Scenarios do.
 package systemcheck
 
 import (

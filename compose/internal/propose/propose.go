@@ -8,6 +8,10 @@
 //	for _, p := range propose.For([]propose.Service{api}) {
 //		fmt.Println(p.Source, p.Examples)
 //	}
+//
+// It knows the routes of FastAPI, Flask, Django, Express, NestJS, Go's routers, Spring and Rails, and
+// the jobs of Celery, RQ, Bull, BullMQ and Sidekiq. In each directory, the search ends after 20,000
+// entries or 8 MiB, and skips files above 512 KiB.
 package propose
 
 import (

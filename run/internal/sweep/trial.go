@@ -21,6 +21,20 @@
 // Only the start of the broker that has the trial's point is traced. The history has a note for
 // each operation up to the fault, so the points, the diagnosis and the verdict all come from the
 // history.
+//
+// # Limits of a trial
+//
+// A sweep tests one node in the process world, with one fault in each trial and one request at a time.
+// A system skips the steps that it does not have, so one from a system file only publishes and consumes
+// on one topic. Every fourth message stays unfinished if the system allows that, so the broker must
+// keep or move old data.
+//
+// No step follows the one with the fault, because it could repair the damage. After each restart, the
+// broker has phases.recovery plus twice its slowest start to acknowledge a message. One that
+// acknowledges and delivers is usable, whatever its health check says.
+//
+// If a scenario lists several values for a setting, the sweep learns its points with at most six
+// combinations of them.
 package sweep
 
 import (

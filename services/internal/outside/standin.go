@@ -10,6 +10,10 @@
 //	certificate := s.Authority().PEM()               // for the services to trust
 //	…
 //	calls, listing, problems := s.Calls(), s.Effects(patterns[0]), s.Refusals()
+//
+// Calls to one URL with one idempotency key are one effect, and get the same response. A repeat with
+// another query or body gets 400 and is no effect, unless the key is a MessageDeduplicationId, a
+// PayPal-Request-Id or a Repeatability-Request-ID.
 package outside
 
 import (

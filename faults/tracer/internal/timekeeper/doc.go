@@ -109,4 +109,10 @@
 //     processes other than the service under test.
 //   - The signal of alarm and setitimer names the tracer as its sender. A periodic POSIX timer
 //     whose signal is blocked sends it again instead of counting overruns.
+//
+// # Counted ticks
+//
+// A jump of a second wakes a quicker loop only once. Such a loop therefore runs only about 3,900 times
+// in a wait of 65 minutes, and that of a store about 600 times. A service or store that recovers work
+// after more ticks than that needs standard.time: exact.
 package timekeeper

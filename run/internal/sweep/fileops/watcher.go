@@ -7,6 +7,16 @@
 //	})
 //	defer w.Close()
 //	command = fileops.Traced(command, pestle, runDir, "broker-1")
+//
+// # What counts as synced
+//
+// A write is durable after fsync, fdatasync, msync with MS_SYNC, syncfs or sync. One with O_SYNC,
+// O_DSYNC, RWF_SYNC or RWF_DSYNC, or to a file with chattr +S, saves only its own pages. O_DIRECT and
+// sync_file_range make nothing durable.
+//
+// Where [Unsynced] is unsure, it keeps all earlier writes to a file: after the file is shortened or
+// mapped, after an msync of any part of it, and after any io_submit. A sweep misses a defect that needs
+// the loss of those writes.
 package fileops
 
 import (
