@@ -25,7 +25,8 @@
 //     were in flight are delivered again.
 //   - The cluster's members, drained nodes and a replacement that was in progress.
 //
-// Ephemeral channels are deleted, as 0.1.0 did at every restart.
+// Ephemeral channels are deleted, as 0.1.0 did at every restart. If one was opened or closed in the
+// last journal file of a node, 0.2.0 cannot apply that entry, so do not roll such a cluster back to it.
 //
 // If a migration goes wrong:
 //
