@@ -16,11 +16,11 @@
 //
 //   - systems/target/NAME.go: The cluster sizes, capabilities and settings. The default of each
 //     setting must be the safe choice.
-//   - systems/NAME/NAME.go: The [System], which starts and polls nodes. Add [Keeper] if finished
+//   - systems/internal/NAME/NAME.go: The [System], which starts and polls nodes. Add [Keeper] if finished
 //     messages can be read back. Punctual timers and exact attempt counts are promised unless
 //     Promises.Not lists them.
-//   - systems/NAME/client.go: The workload.Client, written with package adapter.
-//   - systems/NAME/NAME_test.go: A call of systemtest.Run. It needs PESTLE_TEST_INTEGRATION=1.
+//   - systems/internal/NAME/client.go: The workload.Client, written with package adapter.
+//   - systems/internal/NAME/NAME_test.go: A call of systemtest.Run. It needs PESTLE_TEST_INTEGRATION=1.
 //   - systems/target/kinds.go and systems/catalog/catalog.go: One entry each. For images and Compose
 //     projects, add one to systems/internal/images too.
 //   - scenarios/targets/NAME-safe.yaml and NAME-unsafe.yaml: A scenario that must pass, and one that
