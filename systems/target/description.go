@@ -91,7 +91,9 @@ type DescribedPromises struct {
 	Not               map[string]string `json:"not,omitempty"` // Reasons, by the name of a property that is not guaranteed, or of a hazard that is not survived.
 }
 
-// Describable lists the capabilities that a system file can claim.
+// Describable lists the capabilities that a system file can claim. Touch and Forget imply Lease, and
+// RequeueDelay implies Requeue. Kills, stops, pauses, power losses, and disk, network and clock faults
+// need none.
 func Describable() []Capability {
 	return []Capability{Defer, Batch, Lease, Forget, Touch, Requeue, RequeueDelay, LateSubscriber, LateChannel, Leader, Wipe}
 }
