@@ -51,7 +51,9 @@ type listedCause struct {
 	covers []string
 }
 
-// listedCauses has every cause under its fingerprint and its aliases, and after each class of faults. It never changes.
+// listedCauses has every cause under its fingerprint and its aliases, and after each class of faults.
+//
+//det:table
 var listedCauses = indexCauses()
 
 func indexCauses() map[string]listedCause {

@@ -17,7 +17,7 @@ type Episode struct {
 	scenarios.Episode
 	Began     int64 `json:"began"`               // when it began, counted from the history's first event; -1 if it never did
 	Ended     int64 `json:"ended"`               // when it ended; -1 if it never did
-	Struck    bool  `json:"struck"`              // whether its blow took effect
+	Struck    bool  `json:"struck"`              // whether its main fault took effect
 	Impaired  bool  `json:"impaired"`            // whether its impairment took effect
 	Messages  int   `json:"messages"`            // how many messages were then in its state; for an empty queue, how many were left
 	Recovered bool  `json:"recovered"`           // whether the brokers served again

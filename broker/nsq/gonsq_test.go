@@ -61,6 +61,11 @@ func acceptScript(t *testing.T, listener net.Listener, call func() error) *scrip
 	if c, ok := session.Next(); !ok || c.Kind != CmdIdentify {
 		t.Fatalf("a Session takes %q for %s", client.out, describe(c))
 	}
+	// go-nsq also names its region and zone, which Client does not have.
+	const head, agent = Magic + "IDENTIFY\n", `"user_agent"`
+	body := string(client.out[len(head)+4:])
+	body = strings.Replace(body, agent, `"topology_region":"","topology_zone":"",`+agent, 1)
+	client.out = []byte(head + sized(body))
 	s.expectSameOutput("IDENTIFY")
 	s.learns(s.sendToBoth(string(session.TakeOutput())), `identified by "", RDY up to 2500`)
 	if err := within(t, "return", returned); err != nil {

@@ -10,7 +10,7 @@ import (
 // EpisodeCount says how often one combination of an episode's parts was tested.
 type EpisodeCount struct {
 	scenarios.Episode
-	Times int64 `json:"times"` // the number of episodes whose blow met their state of the queue
+	Times int64 `json:"times"` // the number of episodes whose main fault met their state of the queue
 }
 
 // SetEpisodes records the combinations that a run has tested.

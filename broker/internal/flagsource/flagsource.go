@@ -9,6 +9,7 @@ package flagsource
 import (
 	"errors"
 	"fmt"
+	"math/big"
 	"regexp"
 	"slices"
 	"strings"
@@ -123,21 +124,22 @@ func (s *Settings) set(flag *pflag.Flag, values []string, origin string) error {
 	}
 	for _, value := range values {
 		if err := s.flags.Set(flag.Name, value); err != nil {
-			return fmt.Errorf("is %.80q; %s", secret.HideInValue(value), expected(flag, err))
+			return fmt.Errorf("is %.80q; %s", secret.HideInValue(value), expected(flag, value, err))
 		}
 	}
 	s.origins[flag.Name] = origin
 	return nil
 }
 
-// expected explains what a flag accepts, given the error with which it rejected a value.
-func expected(flag *pflag.Flag, err error) string {
+// expected explains what a flag accepts, given a value and the error with which it rejected that.
+func expected(flag *pflag.Flag, value string, err error) string {
+	number, isWhole := new(big.Int).SetString(value, 0)
 	switch kind := flag.Value.Type(); {
 	case kind == "bool":
 		return "it must be true or false"
 	case kind == "duration":
 		return `it must be a duration with a unit, such as "500ms", "90s" or "1h30m"`
-	case isNumber(kind) && strings.Contains(err.Error(), "out of range"):
+	case isWhole && (strings.HasPrefix(kind, "int") || strings.HasPrefix(kind, "uint") && number.Sign() > 0):
 		return "that is out of range"
 	case strings.HasPrefix(kind, "uint"):
 		return "it must be a whole number, not negative and without a unit"

@@ -39,7 +39,7 @@ func TestParseExplainsMistakes(t *testing.T) {
 	for body, want := range map[string]string{
 		``:                                    "the body must be a JSON object; its keys may be max_attempts, backoff,",
 		`[]`:                                  "the body must be a JSON object",
-		`{"max_attempts": 3`:                  "it ends before the closing brace",
+		`{"max_attempts": 3`:                  "unexpected end of JSON input",
 		`{"max_attempts" 3}`:                  "not valid JSON after byte",
 		`{} {}`:                               "more text after the JSON object",
 		`{"maxAttempts": 3}`:                  `unknown key "maxAttempts"; the keys are max_attempts,`,

@@ -36,7 +36,7 @@ import (
 // Suspect is an episode, or a fault outside the episodes, that may have caused a violation.
 type Suspect struct {
 	Episode int         `json:"episode,omitempty"` // number of the episode in the plan; 0 outside episodes
-	Fault   int         `json:"fault"`             // number of the fault in the plan; for an episode, that of its blow
+	Fault   int         `json:"fault"`             // number of the fault in the plan; for an episode, that of its main fault
 	Kind    faults.Kind `json:"kind"`              // kind of that fault
 }
 
