@@ -74,10 +74,7 @@ func checkRun(ctx context.Context, path string) (Inspection, error) {
 		return Inspection{}, err
 	}
 	if untested != "" {
-		verdict := checker.New(Config(plan, run.World)).Verdict()
-		verdict.Status, verdict.Reason = checker.Inconclusive, untested
-		run.Faults = reports.NewFaultSummary(plan.Faults, nil, nil)
-		return Inspection{Result: newResult(path, run, verdict, reports.NewTally(plan))}, nil
+		return unchecked(path, run, plan, untested), nil
 	}
 	if err := requireAllStreams(path, plan, run); err != nil {
 		return Inspection{}, err
@@ -88,6 +85,20 @@ func checkRun(ctx context.Context, path string) (Inspection, error) {
 	}
 	saved.StopWith(ctx)
 	return checkHistory(path, run, plan, Config(plan, run.World), saved)
+}
+
+// unchecked returns the result of a run whose history proves nothing.
+func unchecked(dir string, run reports.Run, plan scenarios.Plan, reason string) Inspection {
+	verdict := checker.New(Config(plan, run.World)).Verdict()
+	verdict.Status, verdict.Reason = checker.Inconclusive, reason
+	run.Faults = reports.NewFaultSummary(plan.Faults, nil, nil)
+	return Inspection{Result: newResult(dir, run, verdict, reports.NewTally(plan))}
+}
+
+// wasCutLater reports whether a run's history has fewer sends or deliveries than its verdict has counted.
+func wasCutLater(dir string, now reports.Totals) bool {
+	old, err := stored.ReadVerdict(dir)
+	return err == nil && (now.Attempts < old.Totals.Attempts || now.Consumes < old.Totals.Consumes)
 }
 
 // requireAllStreams returns an error if a finished run lacks the history file of any
@@ -204,6 +215,9 @@ func checkHistory(dir string, run reports.Run, plan scenarios.Plan, config check
 	})
 	if err != nil {
 		return Inspection{}, err
+	}
+	if dir != "" && wasCutLater(dir, tally.Totals) {
+		return unchecked(dir, run, plan, "the history is incomplete: it has fewer events than the run recorded; copy the run's directory again"), nil
 	}
 	verdict := besideStoredFailure(dir, withDiskGaps(run, trustedVerdict(run, check.Verdict())))
 	run.Faults, found.Warnings = savedFaultSummary(dir, plan, tally, check)

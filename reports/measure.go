@@ -55,7 +55,7 @@ func countLost(verdict checker.Verdict) (lost int64, more bool) {
 				ids[v.ID] = true
 			}
 		}
-		more = p.Total > int64(len(known))
+		more = p.Total > int64(len(known)) || p.Status == checker.Inconclusive
 	}
 	return int64(len(ids)), more
 }

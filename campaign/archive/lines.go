@@ -185,7 +185,7 @@ func (f *Finding) classify(list []*round) {
 				continue
 			}
 		}
-		retested = retested || later
+		retested = retested || later && slices.ContainsFunc(round.runs, run.isSample)
 		for _, r := range round.runs {
 			switch {
 			case later && r.clears(f.Property):

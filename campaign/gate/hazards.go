@@ -37,13 +37,17 @@ func hazardsKey() form.Key {
 	}
 }
 
-// hazardsOf adds up the hazards of some scenarios. It returns nil if none has recorded any. Like a violation,
-// a failure counts even in a run that is no evidence.
+// hazardsOf adds up the hazards of some scenarios. It returns nil if none has recorded any. A hazard is
+// tested only if it is so for each configuration. Like a violation, a failure counts even in a run that is no evidence.
 func hazardsOf(of []part) reports.Hazards {
-	var sum []checker.Hazard
+	sum := sumHazards(of)
+	for i, h := range sum {
+		if lacking := partsWithout(h.Name, of); h.Tested && len(lacking) > 0 {
+			sum[i], _ = findHazard(sumHazards(lacking), h.Name)
+		}
+	}
 	var failures reports.HazardFailures
 	for _, s := range of {
-		sum = checker.AddHazards(sum, s.evidence.Hazards)
 		failures.Add(s.HazardFailures)
 	}
 	return failures.Decide(sum)
@@ -86,6 +90,8 @@ func (g *evaluator) checkHazards(t Target, of []part) {
 			g.addResult(ruleHazard, reports.Failed, t.At, t.Kind+" hazard "+h.Name, "", "failed; see the findings")
 		case isViolated && h.Status == checker.HazardSuspected:
 			g.addResult(ruleHazard, reports.Inconclusive, t.At, t.Kind+" hazard "+h.Name, "", "suspected; see the findings")
+		case h.Tested && h.Status != checker.HazardTested && h.Status != "":
+			g.addResult(ruleHazard, reports.Passed, t.At, t.Kind+" hazard "+h.Name, "", "%s; the policy allows the findings", h.Status)
 		case !t.requires(h) && !h.Tested:
 			exempt = append(exempt, h.Name)
 		case !t.requires(h):
@@ -146,8 +152,7 @@ func (g *evaluator) reportUntested(t Target, untested reports.Hazards, of []part
 		}
 	}
 	for _, h := range untested {
-		sentence := reports.HazardGap(h).Sentence()
-		r := Result{Rule: ruleHazard, Status: reports.Inconclusive, At: t.At, Subject: t.Kind + " hazard " + h.Name, Text: "not tested. " + sentence}
+		r := Result{Rule: ruleHazard, Status: reports.Inconclusive, At: t.At, Subject: t.Kind + " hazard " + h.Name, Text: describeUntested(h, of)}
 		if t.accepts(h) {
 			r.Status, r.Waived, r.Text = reports.Passed, true, r.Text+" The policy accepts this."
 		} else {
@@ -157,8 +162,21 @@ func (g *evaluator) reportUntested(t Target, untested reports.Hazards, of []part
 	}
 }
 
+func describeUntested(h checker.Hazard, of []part) string {
+	if anywhere, _ := findHazard(sumHazards(of), h.Name); anywhere.Tested {
+		return "not tested for " + partsWithout(h.Name, of)[0].label() + ". Only runs with other settings of the system have tested it."
+	}
+	if h.Status == checker.HazardSuspected {
+		return "suspected in an allowed finding, which is no test. " + reports.HazardGap(h).Sentence()
+	}
+	return "not tested. " + reports.HazardGap(h).Sentence()
+}
+
 // stepToTest returns the command that would test a hazard, or advice if there is none.
 func stepToTest(h checker.Hazard, of []part) string {
+	if lacking := partsWithout(h.Name, of); len(lacking) > 0 {
+		of = lacking
+	}
 	of = filter(of, func(s part) bool {
 		return slices.ContainsFunc(s.Hazards, func(o checker.Hazard) bool { return o.Name == h.Name && o.Needs == h.Needs && o.Switch == h.Switch })
 	})
@@ -172,7 +190,12 @@ func stepToTest(h checker.Hazard, of []part) string {
 	case h.Needs == checker.NeedsRoot:
 		return "sudo " + of[0].variantCommand(h.Switch, "root")
 	}
-	return of[0].variantCommand(cmp.Or(h.Switch, "--set faults=hazards"), string(cmp.Or(h.Needs, checker.NeedsEpisodes)))
+	const withEpisodes = "--set faults=hazards"
+	arguments := cmp.Or(h.Switch, withEpisodes)
+	if strings.Contains(arguments, withEpisodes) {
+		arguments += " --set 'claims=[]'" // they count on the faults that are replaced
+	}
+	return of[0].variantCommand(arguments, string(cmp.Or(h.Needs, checker.NeedsEpisodes)))
 }
 
 // stepToMeetHazards returns the step for a scenario with "faults: hazards" that has missed one.

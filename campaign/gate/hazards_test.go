@@ -9,6 +9,7 @@ import (
 	"pestle/campaign/result"
 	"pestle/checker"
 	"pestle/reports"
+	"pestle/reports/subject"
 )
 
 func withHazards(list ...checker.Hazard) func(*result.Record) {
@@ -52,6 +53,20 @@ func TestAPolicyRequiresHazards(t *testing.T) {
 	} {
 		expect(t, c.name, decided(t, targetWith("seeds: 1, hazards: "+c.hazards), today, c.campaign), c.code, c.text)
 	}
+}
+
+func TestAHazardCountsOnlyForItsConfiguration(t *testing.T) {
+	with := func(name string, lease checker.Hazard, settings ...string) Campaign {
+		c := campaignOf(runs(4, reports.Passed, withHazards(crashTested, lease)))
+		c.Dir, c.Scenarios[0].Name = name, name
+		c.Scenarios[0].Subject = &subject.Subject{System: "pestle", Settings: settings}
+		return c
+	}
+	cluster := with("cluster", leaseTested, "durability=fsync", "nodes=3")
+	policy := targetWith("seeds: 1")
+	expect(t, "other settings", decided(t, policy, today, cluster, with("single", leaseUntested, "nodes=1")), 3, "not tested for single in sim")
+	expect(t, "the same settings", decided(t, policy, today, cluster, with("same", leaseUntested, "nodes=3")), 0, "2 required hazards tested")
+	expect(t, "drawn settings", decided(t, policy, today, cluster, with("drawn", leaseUntested, "nodes=1", "nodes=3")), 0, "2 required hazards tested")
 }
 
 func TestAnUntestedHazardComesWithItsCommand(t *testing.T) {

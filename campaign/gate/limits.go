@@ -43,7 +43,7 @@ func latencyTiming(e result.Evidence) timing {
 	}
 	text := "the p99 latency under faults was " + format.Span(l.P99)
 	if l.P99 == figures.GivenUp {
-		text = fmt.Sprintf("the p99 latency under faults exceeds any limit, because %s of %s were given up", format.Number(l.GivenUp), format.Counted(l.Messages, "message"))
+		text = fmt.Sprintf("the p99 latency under faults exceeds any limit, because %s of %s were given up after the tries of workload.send", format.Number(l.GivenUp), format.Counted(l.Messages, "message"))
 	}
 	if l.Slowest > 0 {
 		text += "; the slowest acknowledgement took " + format.Span(l.Slowest) + " in all"
