@@ -363,7 +363,7 @@ check_redeploy() {
 	cat >"$dir/stack.yaml" <<-'END'
 		name: redeploy
 		target: {kind: rabbitmq, running: [{service: rabbit, address: "rabbit:5672"}]}
-		phases: {recovery: 40s}
+		phases: {quiet: {every: 88s, for: 44s}, recovery: 40s}
 		episodes: [{blow: redeploy}]
 		compose: {files: [compose.yaml]}
 	END
