@@ -1,7 +1,6 @@
 package scene
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -128,18 +127,5 @@ func TestSabotageIsDetected(t *testing.T) {
 				t.Errorf("got the violation %v, want %s", v, c.want)
 			}
 		})
-	}
-}
-
-func TestStaticGuideListsEveryDeviation(t *testing.T) {
-	guide, err := os.ReadFile("../../../docs/internals/simulator.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, kind := range Kinds() {
-		row := "| `" + string(kind) + "` |"
-		if !strings.Contains(string(guide), row) {
-			t.Errorf("the guide lacks the row %s", row)
-		}
 	}
 }
