@@ -204,7 +204,9 @@ func (f finding) shownBy(run campaign.Saved) bool {
 // shrunkRate returns how often the finding occurred when pestle shrink repeated the run's plan, or nil.
 func (f finding) shrunkRate() *Sample {
 	report, err := document.Read[shrink.Report](filepath.Join(f.Dir, shrink.ReportName), shrink.ReportSchema)
-	isOurs := report.Property == f.cause.Property && report.Code == f.cause.Code
+	// Shrinking counts a loss however it is noticed.
+	isSameCause := report.Code == f.cause.Code || report.Property == checker.NoDataLoss
+	isOurs := report.Property == f.cause.Property && isSameCause
 	if err != nil || !isOurs || report.Rate.N == 0 {
 		return nil
 	}
