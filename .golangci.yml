@@ -78,6 +78,11 @@ linters:
   exclusions:
     generated: strict
     paths: [testdata]
+    rules:
+      # A receive that only waits for a goroutine's end.
+      - {linters: [errcheck], text: Error return value is not checked, source: '<-(over|done|failed)\b'}
+      # These calls also work with the earlier releases of go-nsq that users have.
+      - {linters: [staticcheck], text: 'SA1019: .*go-nsq.*SetLogger'}
 
 formatters:
   enable: [gofmt]

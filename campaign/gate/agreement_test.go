@@ -121,7 +121,7 @@ func (x truth) checkHistory(t *testing.T, dir string, records []result.Record) {
 	must(t, os.WriteFile(filepath.Join(dir, stored.ResultsName), lines, 0o644))
 	a, err := archive.Open(filepath.Dir(dir))
 	must(t, err)
-	defer a.Close()
+	defer func() { must(t, a.Close()) }()
 	must(t, a.Take(dir))
 	series, err := a.Lines()
 	must(t, err)

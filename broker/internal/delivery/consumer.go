@@ -150,6 +150,14 @@ func (c *Delivery) Resume(cn *Consumer) {
 	}
 }
 
+// ResumeLast is like Resume, but also moves a consumer that is in the queue already to its end.
+func (c *Delivery) ResumeLast(cn *Consumer) {
+	if ch := cn.Channel; ch != nil {
+		ch.turns.remove(cn)
+	}
+	c.Resume(cn)
+}
+
 // SetReady sets the consumer's RDY count, the maximum number of messages that it accepts in
 // flight.
 func (c *Delivery) SetReady(cn *Consumer, n int64) {

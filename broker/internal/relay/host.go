@@ -205,7 +205,7 @@ func spanOf(offset uint64, count int64) state.Span {
 }
 
 // resumeStalled resumes some of the consumers that wait for room in a stream that has room
-// again.
+// again. They get their turns in the order in which they stalled, even if new credit has resumed one of them.
 func (r *Relay) resumeStalled(g *group) {
 	for _, x := range g.guests {
 		if len(x.stalled) == 0 || x.full() {
@@ -215,7 +215,7 @@ func (r *Relay) resumeStalled(g *group) {
 		r.Config.Guards.AddIf(guard.WakeBatch, n < len(x.stalled))
 		for _, p := range x.stalled[:n] {
 			p.stalled = false
-			r.delivery.Resume(&p.cn)
+			r.delivery.ResumeLast(&p.cn)
 		}
 		r.Work.Add(n)
 		clear(x.stalled[:n])
