@@ -72,7 +72,7 @@ func (ch *Channel) miscounted() string {
 			return ""
 		case o >= ch.cursor && !ch.outOfLogOrder(m), m.Due != 0 && ch.unparked.Lo <= o && o < ch.unparked.Hi && !ch.State.Due.Has(o):
 			places++
-		case !ch.isParked() && o >= ch.requeuedFrom && ch.State.Due.Has(o):
+		case !ch.isParked() && o >= ch.requeuedFrom && ch.State.Due.Has(o) && !ch.wasAdopted(o):
 			places++
 		}
 	}
