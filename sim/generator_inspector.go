@@ -68,7 +68,13 @@ func (b *broker) explainClose(id network.ConnID, l *link) {
 	if !b.tenants.isHost(l.peer) {
 		return
 	}
-	self := b.core.Meta.Member(b.number)
-	retired := self != nil && self.Retired // its ephemeral channels are deleted with it
+	// A retired broker's ephemeral channels are deleted with it. It may apply that before its own retirement.
+	retired := slices.ContainsFunc(b.brokers, func(other *broker) bool {
+		if other.core == nil {
+			return false
+		}
+		member := other.core.Meta.Member(b.number)
+		return member != nil && member.Retired
+	})
 	b.tenants.generator.SentAway(b.name, generator.Conn(id), retired || b.stopping || !b.core.TakesPart() || slices.Contains(b.fx.Points, step.PointConsumerSentAway))
 }
