@@ -53,7 +53,7 @@ type listedCause struct {
 
 // listedCauses has every cause under its fingerprint and its aliases, and after each class of faults.
 //
-//det:table
+//det:table it is built once from the catalog of causes, and only read
 var listedCauses = indexCauses()
 
 func indexCauses() map[string]listedCause {

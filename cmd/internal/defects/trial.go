@@ -25,6 +25,7 @@ type trial struct {
 	seed     uint64
 	env      []string
 	cpu      time.Duration
+	accepted string // further keys of the policy's target, each after a comma
 }
 
 // kind returns the broker's name in a scenario.
@@ -105,7 +106,7 @@ func (t *trial) runCampaign(ctx context.Context, pestle, kind string, args ...st
 	if code != exitPass && code != exitFail && code != exitInconclusive {
 		return observation{}, fmt.Errorf("the campaign exited with %d", code)
 	}
-	policy := fmt.Sprintf("targets: [{kind: %q, seeds: 1, properties: [no-data-loss], hazards: all}]\n", kind)
+	policy := fmt.Sprintf("targets: [{kind: %q, seeds: 1, properties: [no-data-loss], hazards: all%s}]\n", kind, t.accepted)
 	if err := t.write("gate.yaml", policy); err != nil {
 		return observation{}, err
 	}

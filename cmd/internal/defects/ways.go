@@ -123,6 +123,8 @@ func (t *trial) testExisting(ctx context.Context) (_ observation, err error) {
 	if err := c.awaitPorts(ctx); err != nil {
 		return observation{}, err
 	}
+	// The nodes have no command for a graceful stop, and only a listed episode builds a large backlog in them.
+	t.accepted = ", accept: [graceful-stop, large-backlog]"
 	return t.runCampaign(ctx, t.programs.pestle, t.kind(), "existing.yaml", "--seeds", "1")
 }
 
