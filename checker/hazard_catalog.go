@@ -135,7 +135,7 @@ type HazardScope struct {
 	Redeployable  bool              // The brokers are those of a Compose project.
 	Inapplicable  []string          // Hazards that the target cannot have, such as lease-expiry without leases.
 	Limits        map[string]string // For Hazard.Limit, by name.
-	Lacks         map[string]Lack   // What keeps the plan from testing a hazard that has no limit, by name.
+	Lacks         map[string]Lack   // What the user must add to test each hazard, by name.
 }
 
 // Lack says what an untested hazard needs. Unlike a limit, it is something that the user can supply.
