@@ -47,6 +47,21 @@
 //   - A seek repositions a channel and raises its epoch. Entries of an older epoch have no
 //     effect.
 //
+// # Entries that must not fail
+//
+// Every node applies a committed entry, so an entry that cannot be applied would quarantine all of
+// them. Three rules prevent that:
+//
+//   - A leader validates every entry, its own and forwarded ones, with the timestamp that the entry
+//     will have. It refuses an invalid one ([CheckEntry]).
+//   - Every delay and timeout is limited to 100 years when it is converted to nanoseconds
+//     (step.Nanos). Flags and clients may ask for more, and get 100 years. A due time that would
+//     still overflow is saturated.
+//   - Applying a ledger entry skips whatever concerns a message that is no longer waiting. The
+//     simulator reports that as valid-entries.
+//
+// FuzzClientInput in broker/core and FuzzCheckedEntriesApply in this package test these rules.
+//
 // # Encodings
 //
 // The first byte of a payload is its version: 3 at feature level 1, 5 at level 2, 6 at level 3 and

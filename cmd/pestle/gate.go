@@ -31,10 +31,10 @@ func gateCommand() *cobra.Command {
 		Long: `Gate decides from finished campaigns whether a release may ship. It runs no tests.
 
 Without --policy, it requires the runs' properties in four conclusive runs, which
-together test every hazard. It prints that policy, so that you can start your own
-from it. A policy can also set minimum numbers of runs, messages and faults, time
-limits, controls (unsafe configurations that must fail), and allow known findings
-for a time.
+together test every hazard that applies (see docs/reference/checks.md). It prints
+that policy, so that you can start your own from it. A policy can also set minimum
+numbers of runs, messages and faults, time limits, controls (unsafe configurations
+that must fail), and allow known findings for a time.
 
 An inconclusive run is no evidence, and neither is a campaign that has not finished
 or lacks a shard. The gate ignores history.db among its arguments, so campaigns/* works.

@@ -34,9 +34,10 @@ prints the plan's commands as it packed them. Read them, and look through the ar
 before you publish it.
 
 For a run of the vm world, pack writes a second, larger archive with the kernel and
-every file that the guest read. With both, anyone who has QEMU replays the run
-exactly. Nothing in the second archive is redacted. Pack names your own files in it, and
-does not write it if one of them is private, unless you add --include-private.
+every file that the guest read. An exact replay elsewhere needs both, and may need the
+same version of QEMU. Nothing in the second archive is redacted. Pack names your own
+files in it, and does not write it if one of them is private, unless you add
+--include-private.
 
 Exit codes: 0 packed, 2 the archive cannot be written, 64 the input has no such
 finding or cannot be read.`,

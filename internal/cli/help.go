@@ -2,7 +2,9 @@ package cli
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
+	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 )
@@ -54,14 +56,33 @@ func unknownCommand(parent *cobra.Command, name string) error {
 // HelpOnly is the annotation of a command that only groups its subcommands.
 const HelpOnly = "helpOnly"
 
+func init() {
+	cobra.AddTemplateFunc("withoutBooleanValues", withoutBooleanValues)
+}
+
+// flagColumn matches the first column of a line in a list of flags, with its padding.
+var flagColumn = regexp.MustCompile(`(?m)^( +-.*?)(?:\[=true\|false\])? {3,}`)
+
+// withoutBooleanValues removes the "[=true|false]" that pflag appends to every Boolean flag
+// in a list of flags, and aligns the descriptions again.
+func withoutBooleanValues(flags string) string {
+	var aligned strings.Builder
+	columns := tabwriter.NewWriter(&aligned, 0, 0, 3, ' ', 0)
+	fmt.Fprint(columns, flagColumn.ReplaceAllString(flags, "$1\t"))
+	_ = columns.Flush() // a strings.Builder does not fail
+	return aligned.String()
+}
+
 // ExplainUsageErrors makes the usage errors of root and all its subcommands say what to
 // type instead.
 func ExplainUsageErrors(root *cobra.Command) {
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return fmt.Errorf("%w; see %s --help for the flags", err, cmd.CommandPath())
 	})
-	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(),
-		"{{if .Runnable}}", "{{if and .Runnable (not .Annotations."+HelpOnly+")}}", 1))
+	root.SetUsageTemplate(strings.NewReplacer(
+		"{{if .Runnable}}", "{{if and .Runnable (not .Annotations."+HelpOnly+")}}",
+		".FlagUsages", ".FlagUsages | withoutBooleanValues",
+	).Replace(root.UsageTemplate()))
 	Walk(root, func(cmd *cobra.Command) {
 		switch validate := cmd.Args; {
 		case cmd.DisableFlagParsing:

@@ -113,6 +113,11 @@
 // and about 10 bytes in the head of every journal file. If a file has fewer than 8 messages of a
 // partition, they also keep their slots.
 //
+// Segments are not separate files. Copying queued messages into files for each partition would write
+// every byte of a backlog twice, just when consumers are behind. It would also add a second kind of
+// file with its own crash states. Leaving segments in the journal avoids both, at the cost of disk
+// space.
+//
 // # Recovery
 //
 // A membership change in the log proves that the previous one is committed, so a node never starts
