@@ -142,6 +142,7 @@ type HazardScope struct {
 type Lack struct {
 	Needs  Need
 	Switch string // See Hazard.Switch.
+	Keys   string // See Hazard.Keys.
 }
 
 // Need is the stable code for what an untested hazard needs.
@@ -152,6 +153,7 @@ const (
 	NeedsSeeds      Need = "seeds"      // The scenario aims at the hazard.
 	NeedsEpisodes   Need = "episodes"   // The scenario's own faults meet it only by chance.
 	NeedsPermission Need = "permission" // compose.allow lacks power-loss.
+	NeedsCommands   Need = "commands"   // A node of target.running lacks a command for the fault.
 	NeedsRoot       Need = "root"
 	NeedsFUSE       Need = "fuse" // The container engine could not provide the file system that fails.
 )
@@ -185,8 +187,9 @@ type Hazard struct {
 	Unserved int64        `json:"unserved,omitempty"` // for long-outage, the longest time in which no publish was acknowledged, in ns
 	Limit    string       `json:"limit,omitempty"`    // why hazards: all does not require it: the world can never produce it, or the vendor disclaims it
 	Why      string       `json:"why,omitempty"`      // for replica-read, why a run that tried to test it did not
-	Needs    Need         `json:"needs,omitempty"`    // without a limit, what a test needs: seeds, episodes, permission, root or fuse
+	Needs    Need         `json:"needs,omitempty"`    // without a limit, what a test needs: seeds, episodes, permission, commands, root or fuse
 	Switch   string       `json:"switch,omitempty"`   // the --set arguments with which the scenario would aim at it, quoted for a shell
+	Keys     string       `json:"keys,omitempty"`     // the scenario keys of the missing commands
 }
 
 // AddHazards returns the hazards of two sets of runs together. A hazard keeps its limit only if all
@@ -209,10 +212,10 @@ func AddHazards(a, b []Hazard) []Hazard {
 		total.Why = cmp.Or(total.Why, h.Why)
 		total.Status = total.Status.stronger(h.Status)
 		if total.Needs == "" || h.Needs == NeedsSeeds {
-			total.Needs, total.Switch = h.Needs, h.Switch
+			total.Needs, total.Switch, total.Keys = h.Needs, h.Switch, h.Keys
 		}
 		if total.Tested {
-			total.Why, total.Needs, total.Switch = "", "", ""
+			total.Why, total.Needs, total.Switch, total.Keys = "", "", "", ""
 		}
 		if h.Limit == "" {
 			total.Limit = ""

@@ -195,7 +195,7 @@ func (h *hazards) result(couldShowLoss, stranded, unavailable bool) []Hazard {
 			continue
 		}
 		lack := scope.Lacks[entry.Name]
-		one := Hazard{Name: entry.Name, Limit: scope.Limits[entry.Name], Needs: lack.Needs, Switch: lack.Switch}
+		one := Hazard{Name: entry.Name, Limit: scope.Limits[entry.Name], Needs: lack.Needs, Switch: lack.Switch, Keys: lack.Keys}
 		if couldShowLoss || stranded {
 			one.Count = seen[entry.Name]
 			one.Tested = one.Count > 0

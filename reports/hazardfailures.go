@@ -42,7 +42,7 @@ func (h HazardFailures) Decide(list []checker.Hazard) Hazards {
 			one.Status = checker.HazardUntested
 		}
 		if one.Tested {
-			one.Needs, one.Switch = "", ""
+			one.Needs, one.Switch, one.Keys = "", "", ""
 		}
 	}
 	return list

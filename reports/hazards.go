@@ -69,6 +69,8 @@ func Obstacle(h checker.Hazard) string {
 	switch h.Needs {
 	case checker.NeedsPermission:
 		return "Its faults need power-loss in compose.allow."
+	case checker.NeedsCommands:
+		return "Its faults need commands that the scenario lacks: " + h.Keys + "."
 	case checker.NeedsRoot:
 		return "Its faults need root."
 	case checker.NeedsFUSE:
@@ -94,6 +96,8 @@ func waysToTest(h checker.Hazard) string {
 		return "run more seeds"
 	case h.Needs == checker.NeedsFUSE:
 		return "use an engine that has FUSE"
+	case h.Needs == checker.NeedsCommands:
+		return strings.TrimSuffix("add those commands, and run with "+h.Switch, ", and run with ")
 	case h.Needs == checker.NeedsRoot:
 		return strings.TrimSuffix("run as root with "+h.Switch, " with ")
 	case h.Needs == checker.NeedsPermission:

@@ -8,6 +8,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/systems/target"
 )
 
 // This file says what a user must change so that a scenario tests a hazard.
@@ -32,6 +33,7 @@ func (p Plan) lacks(world string, limits map[string]string) map[string]checker.L
 	lacks := map[string]checker.Lack{}
 	for _, h := range checker.Hazards() {
 		lack := checker.Lack{Needs: usual, Switch: strings.Join(switches, " ")}
+		blow, missing := blowFor(p.Target, h.Name)
 		switch {
 		case limits[h.Name] != "":
 			continue
@@ -40,16 +42,51 @@ func (p Plan) lacks(world string, limits map[string]string) map[string]checker.L
 		case needsRoot(h.Name) && slices.ContainsFunc(p.Omissions, isForLackOfRoot):
 			lack.Needs = checker.NeedsRoot
 		case h.Name == checker.HazardLargeBacklog && p.Target.Existing(): // only the owner may flood a cluster
-			lack = checker.Lack{Needs: checker.NeedsEpisodes, Switch: "--set 'faults=[]' --set 'episodes=[{queue: large, blow: kill}]'"}
+			lack = checker.Lack{Needs: checker.NeedsEpisodes, Switch: "--set 'faults=[]' --set 'episodes=[{queue: large, blow: " + string(blow) + "}]'"}
 		case usual == checker.NeedsEpisodes:
 		case h.Name == checker.HazardReplicaRead && !p.Phases.ReadReplicas:
 			lack = checker.Lack{Needs: checker.NeedsEpisodes, Switch: "--set " + readReplicasKey + "=on"}
 		default:
 			lack.Switch = ""
 		}
+		if len(missing) > 0 {
+			lack.Needs, lack.Keys = checker.NeedsCommands, strings.Join(missing, ", ")
+		}
 		lacks[h.Name] = lack
 	}
 	return lacks
+}
+
+// blowsFor lists the kinds of fault with which an episode can test a hazard, if they take commands in an
+// existing cluster. The first is preferred.
+func blowsFor(t Target, hazard string) []faults.Kind {
+	switch hazard {
+	case checker.HazardNodeCrash, checker.HazardClusterCrash, checker.HazardDelayedMessages:
+		return []faults.Kind{faults.Kill}
+	case checker.HazardGracefulStop:
+		return []faults.Kind{faults.Stop}
+	case checker.HazardLeaderChange, checker.HazardLongOutage, checker.HazardLargeBacklog:
+		if t.WhyFragile(target.FragileKill) != "" {
+			return []faults.Kind{faults.Stop}
+		}
+		return []faults.Kind{faults.Kill, faults.Stop}
+	}
+	return nil
+}
+
+// blowFor returns the blow for a hazard that lacks the fewest commands, and the keys of those commands.
+// An episode may strike any broker, so each needs them.
+func blowFor(t Target, hazard string) (blow faults.Kind, missing []string) {
+	for _, kind := range blowsFor(t, hazard) {
+		var keys []string
+		for i := range t.Running {
+			keys = append(keys, missingCommands(t, i+1, kind)...)
+		}
+		if blow == "" || len(keys) < len(missing) {
+			blow, missing = kind, keys
+		}
+	}
+	return blow, missing
 }
 
 // lacksPermission reports whether power-loss in compose.allow is all that a kind of fault lacks.

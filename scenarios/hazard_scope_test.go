@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -57,6 +58,37 @@ func TestASystemFileCanLimitAHazard(t *testing.T) {
 		want := "The system file does not promise to survive " + name + ": by design."
 		if got := plan.HazardScope(WorldProcess).Limits[name]; got != want {
 			t.Errorf("the limit is %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAHazardOfAnExistingClusterNamesTheCommandsThatItLacks(t *testing.T) {
+	const kills, stops = ", kill: [a], start: [b]", ", stop: [a], start: [b]"
+	const floods = "--set 'faults=[]' --set 'episodes=[{queue: large, blow: %s}]'"
+	seeds := checker.Lack{Needs: checker.NeedsSeeds}
+	lacking := func(keys, arguments string) checker.Lack {
+		return checker.Lack{Needs: checker.NeedsCommands, Keys: keys, Switch: arguments}
+	}
+	for _, c := range []struct {
+		first, others, hazard string
+		want                  checker.Lack
+	}{
+		{kills, kills + ", stop: [c]", checker.HazardGracefulStop, lacking("target.running.0.stop", "")},
+		{kills, stops, checker.HazardClusterCrash, lacking("target.running.1.kill, target.running.2.kill", "")},
+		{stops, kills, checker.HazardDelayedMessages, lacking("target.running.0.kill", "")},
+		{"", kills, checker.HazardNodeCrash, lacking("target.running.0.kill, target.running.0.start", "")},
+		{"", stops, checker.HazardLongOutage, lacking("target.running.0.stop, target.running.0.start", "")},
+		{stops, kills, checker.HazardLargeBacklog, lacking("target.running.0.kill", fmt.Sprintf(floods, "kill"))},
+		{stops, stops, checker.HazardLargeBacklog, checker.Lack{Needs: checker.NeedsEpisodes, Switch: fmt.Sprintf(floods, "stop")}},
+		{stops, stops, checker.HazardGracefulStop, seeds},
+		{stops, stops, checker.HazardLongOutage, seeds},
+		{kills, kills, checker.HazardNodeCrash, seeds},
+		{"", "", checker.HazardRedelivery, seeds},
+	} {
+		const nodes = "target: {running: [{address: '127.0.0.1:1'%s}, {address: '127.0.0.1:2'%[2]s}, {address: '127.0.0.1:3'%[2]s}]}"
+		text := fmt.Sprintf(nodes, c.first, c.others)
+		if got := hazardPlan(t, text, WorldProcess, false).HazardScope(WorldProcess).Lacks[c.hazard]; got != c.want {
+			t.Errorf("%s: %s lacks %+v, want %+v", text, c.hazard, got, c.want)
 		}
 	}
 }

@@ -189,13 +189,20 @@ func stepToTest(h checker.Hazard, of []part) string {
 		return of[len(of)-1].stepToMeetHazards(of)
 	case h.Needs == checker.NeedsRoot:
 		return "sudo " + of[0].variantCommand(h.Switch, "root")
+	case h.Needs == checker.NeedsCommands:
+		return "add " + h.Keys + " to the scenario, then run: " + of[0].variantCommand(withoutClaims(h.Switch), string(h.Needs))
 	}
-	const withEpisodes = "--set faults=hazards"
-	arguments := cmp.Or(h.Switch, withEpisodes)
+	return of[0].variantCommand(withoutClaims(cmp.Or(h.Switch, withEpisodes)), string(cmp.Or(h.Needs, checker.NeedsEpisodes)))
+}
+
+const withEpisodes = "--set faults=hazards"
+
+// withoutClaims makes arguments that replace a scenario's faults also remove its claims, which count on those.
+func withoutClaims(arguments string) string {
 	if strings.Contains(arguments, withEpisodes) {
-		arguments += " --set 'claims=[]'" // they count on the faults that are replaced
+		return arguments + " --set 'claims=[]'"
 	}
-	return of[0].variantCommand(arguments, string(cmp.Or(h.Needs, checker.NeedsEpisodes)))
+	return arguments
 }
 
 // stepToMeetHazards returns the step for a scenario with "faults: hazards" that has missed one.

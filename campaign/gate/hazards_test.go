@@ -79,6 +79,20 @@ func TestAnUntestedHazardComesWithItsCommand(t *testing.T) {
 	}
 }
 
+func TestAHazardWithoutItsCommandsDoesNotAskForMoreSeeds(t *testing.T) {
+	for arguments, want := range map[string]string{
+		"":                     "--seeds 4 --out night-commands",
+		"--set faults=hazards": "--seeds 4 --set faults=hazards --set 'claims=[]' --out night-commands",
+	} {
+		stop := checker.Hazard{Name: checker.HazardGracefulStop, Needs: checker.NeedsCommands, Keys: "target.running.0.stop", Switch: arguments}
+		r := decided(t, targetWith("seeds: 4"), today, campaignOf(runs(4, reports.Passed, withHazards(crashTested, stop)))).Results[0]
+		want = "add target.running.0.stop to the scenario, then run: pestle campaign swarm --world sim " + want
+		if r.Next != want || r.Accept != "accept: [graceful-stop]" || strings.Contains(r.Text, "more seeds") {
+			t.Errorf("got %q, %q and %q, want the step %q", r.Text, r.Next, r.Accept, want)
+		}
+	}
+}
+
 func TestAPolicyRequiresAWholeSweep(t *testing.T) {
 	sweep := func(passed, skipped int64) Campaign {
 		c := campaignOf(runs(10, reports.Passed, withHazards(crashTested)))

@@ -22,7 +22,7 @@ func (r *Record) countedHazards() []checker.Hazard {
 	list := slices.Clone(r.Hazards)
 	if r.Outcome == reports.Inconclusive {
 		for i, h := range list {
-			list[i] = checker.Hazard{Name: h.Name, Limit: h.Limit, Needs: h.Needs, Switch: h.Switch}
+			list[i] = checker.Hazard{Name: h.Name, Limit: h.Limit, Needs: h.Needs, Switch: h.Switch, Keys: h.Keys}
 		}
 	}
 	return failures.Decide(list)
