@@ -216,30 +216,47 @@ func (w Workload) channelFor(name string, choose func([]string, func(a, b string
 }
 
 // delayMessages makes a workload of "faults: hazards" defer some messages and requeue some with a delay,
-// as far as the system and its client can. The drain must have time for that.
+// as far as the system and its client can. The drain must have time for that. A file's drain is made
+// longer if the command line has replaced the faults that it was chosen for.
 func (s Scenario) delayMessages(p *Plan) {
-	const sharePermille = 100
 	// Only a system file says what a client program can do.
 	mayLackDelays := s.most.Client == target.ByCommand && s.Target.Description == nil
 	losesDelayed := s.Target.WhyFragile(target.FragileKill) != "" || s.Target.WhyFragile(target.FragileDelay) != ""
 	if mayLackDelays || losesDelayed {
 		return
 	}
-	delayed := p.Workload
-	delayed.Producers, delayed.Consumers = slices.Clone(delayed.Producers), slices.Clone(delayed.Consumers)
 	defers := s.supports(target.Defer) && !s.hasKey("workload.defer")
-	for i := range delayed.Producers {
-		if x := &delayed.Producers[i]; defers && x.DeferPermille == 0 {
+	requeues := s.supports(target.Requeue, target.RequeueDelay) && (s.most.Client == "" || s.most.Client == target.ByCommand)
+	delayed := p.Workload.withDelays(defers, requeues)
+	if s.fromCommandLine("faults") && delayed.leastDrain() > p.Phases.DrainWithin {
+		p.Phases.makeDrainFit(delayed)
+	}
+	if delayed.leastDrain() <= p.Phases.DrainWithin {
+		p.Workload = delayed
+	}
+}
+
+// withDelays returns the workload with the deferrals and the delayed requeues of "faults: hazards".
+func (w Workload) withDelays(defers, requeues bool) Workload {
+	const sharePermille = 100
+	w.Producers, w.Consumers = slices.Clone(w.Producers), slices.Clone(w.Consumers)
+	for i := range w.Producers {
+		if x := &w.Producers[i]; defers && x.DeferPermille == 0 {
 			x.DeferPermille, x.DeferMin, x.DeferMax = sharePermille, shortestDelay, longestDelay
 		}
 	}
-	requeues := s.supports(target.Requeue, target.RequeueDelay) && (s.most.Client == "" || s.most.Client == target.ByCommand)
-	for i := range delayed.Consumers {
-		if c := &delayed.Consumers[i]; requeues && c.Channel == heldChannel && c.RequeuePermille == 0 {
+	for i := range w.Consumers {
+		if c := &w.Consumers[i]; requeues && c.Channel == heldChannel && c.RequeuePermille == 0 {
 			c.RequeuePermille, c.RequeueDelay = sharePermille, shortestDelay
 		}
 	}
-	if delayed.longestSend()+delayed.maxMessageDelay() <= p.Phases.DrainWithin {
-		p.Workload = delayed
-	}
+	return w
+}
+
+// leastDrain returns the time that the last message may need to be sent, deferred and requeued.
+func (w Workload) leastDrain() int64 { return w.longestSend() + w.maxMessageDelay() }
+
+// makeDrainFit extends the drain until it has time for a recovery and for the workload's last message.
+func (p *Phases) makeDrainFit(w Workload) {
+	p.DrainWithin = min(max(p.DrainWithin, w.leastDrain()+p.Recovery), maxDrain)
 }

@@ -397,8 +397,7 @@ func (s Scenario) withFeatures(list []feature, seed uint64, p *Plan) {
 			}
 		}
 	}
-	need := w.longestSend() + w.maxMessageDelay()
-	p.Phases.DrainWithin = min(max(p.Phases.DrainWithin, need+p.Phases.Recovery), maxDrain)
+	p.Phases.makeDrainFit(w)
 }
 
 // limitByFew randomly shortens list to the scenario's limit, such as few.faults. Each item

@@ -8,6 +8,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/internal/form"
 	"pestle/systems/target"
 )
 
@@ -30,6 +31,7 @@ func (p Plan) lacks(world string, limits map[string]string) map[string]checker.L
 	if unpermitted != nil {
 		switches = append(switches, p.permittingSwitch())
 	}
+	delayed := p.Workload.withDelays(p.canUse(target.Defer), p.canUse(target.RequeueDelay))
 	lacks := map[string]checker.Lack{}
 	for _, h := range checker.Hazards() {
 		lack := checker.Lack{Needs: usual, Switch: strings.Join(switches, " ")}
@@ -46,6 +48,8 @@ func (p Plan) lacks(world string, limits map[string]string) map[string]checker.L
 		case usual == checker.NeedsEpisodes:
 		case h.Name == checker.HazardReplicaRead && !p.Phases.ReadReplicas:
 			lack = checker.Lack{Needs: checker.NeedsEpisodes, Switch: "--set " + readReplicasKey + "=on"}
+		case h.Name == checker.HazardDelayedMessages && delayed.leastDrain() > p.Phases.DrainWithin:
+			lack = checker.Lack{Needs: checker.NeedsEpisodes, Switch: p.Phases.drainSwitch(delayed)}
 		default:
 			lack.Switch = ""
 		}
@@ -55,6 +59,19 @@ func (p Plan) lacks(world string, limits map[string]string) map[string]checker.L
 		lacks[h.Name] = lack
 	}
 	return lacks
+}
+
+// canUse reports whether the plan's system and client have a capability.
+func (p Plan) canUse(c target.Capability) bool {
+	_, refused := p.Target.Refuses(p.Workload.Client, c)
+	return !refused
+}
+
+// drainSwitch returns the argument that gives the drain time for a workload. It rounds up to whole
+// minutes, because other seeds may draw longer times.
+func (p Phases) drainSwitch(w Workload) string {
+	p.makeDrainFit(w)
+	return "--set phases.drain=" + form.FormatDuration((p.DrainWithin+minute-1)/minute*minute)
 }
 
 // blowsFor lists the kinds of fault with which an episode can test a hazard, if they take commands in an

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/faults"
 )
 
 func TestDelayedMessagesApplyOnlyWhereAMessageCanBeDelayed(t *testing.T) {
@@ -89,6 +90,36 @@ func TestAHazardOfAnExistingClusterNamesTheCommandsThatItLacks(t *testing.T) {
 		text := fmt.Sprintf(nodes, c.first, c.others)
 		if got := hazardPlan(t, text, WorldProcess, false).HazardScope(WorldProcess).Lacks[c.hazard]; got != c.want {
 			t.Errorf("%s: %s lacks %+v, want %+v", text, c.hazard, got, c.want)
+		}
+	}
+}
+
+func TestAShortDrainDoesNotLeaveDelayedMessagesToChance(t *testing.T) {
+	const file = "name: s\nworkload: {msg_timeout: 5s}\nphases: {recovery: 2s, drain: 15s}\nfaults: "
+	for _, c := range []struct {
+		name, faults string
+		settings     []string
+		hasEpisode   bool
+		advice       string
+	}{
+		{"the command line replaces the faults", "[]", []string{"faults=hazards"}, true, ""},
+		{"the file has both", "hazards", nil, false, "--set phases.drain=1m"},
+		{"the advice is followed", "hazards", []string{"phases.drain=1m"}, true, ""},
+	} {
+		s, err := Parse("s.yaml", []byte(file+c.faults), c.settings)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := Expand(s.In(WorldSim), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		hasEpisode := slices.ContainsFunc(p.Episodes, func(e Episode) bool { return e.Queue == faults.Delayed })
+		if hasEpisode != c.hasEpisode {
+			t.Errorf("%s: the drain has %d ns, and an episode has delayed messages: %t", c.name, p.Phases.DrainWithin, hasEpisode)
+		}
+		if got := p.HazardScope(WorldSim).Lacks[checker.HazardDelayedMessages].Switch; got != c.advice {
+			t.Errorf("%s: the advice is %q, want %q", c.name, got, c.advice)
 		}
 	}
 }
