@@ -86,8 +86,8 @@ func TestAHazardOfAnExistingClusterNamesTheCommandsThatItLacks(t *testing.T) {
 		{kills, kills, checker.HazardNodeCrash, seeds},
 		{"", "", checker.HazardRedelivery, seeds},
 	} {
-		const nodes = "target: {running: [{address: '127.0.0.1:1'%s}, {address: '127.0.0.1:2'%[2]s}, {address: '127.0.0.1:3'%[2]s}]}"
-		text := fmt.Sprintf(nodes, c.first, c.others)
+		const node = "{address: '127.0.0.1:%[1]d', http: '127.0.0.1:1%[1]d'%[2]s}, "
+		text := "target: {running: [" + fmt.Sprintf(node, 1, c.first) + fmt.Sprintf(node, 2, c.others) + fmt.Sprintf(node, 3, c.others) + "]}"
 		if got := hazardPlan(t, text, WorldProcess, false).HazardScope(WorldProcess).Lacks[c.hazard]; got != c.want {
 			t.Errorf("%s: %s lacks %+v, want %+v", text, c.hazard, got, c.want)
 		}
