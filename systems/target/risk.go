@@ -41,10 +41,36 @@ func (t Target) LossySettings(outage Outage) []string { return t.describeRisks(o
 // LossyClientSettings is LossySettings without those that Target.Dangers covers.
 func (t Target) LossyClientSettings(outage Outage) []string { return t.describeRisks(outage, false) }
 
+// SaferSettings returns the remedies of LossySettings that are scenario keys, each as path=value.
+func (t Target) SaferSettings(outage Outage) (list []string) {
+	for _, r := range t.findRisks(outage, true) {
+		if r.safer != "" {
+			list = append(list, r.safer)
+		}
+	}
+	return list
+}
+
 func (t Target) describeRisks(outage Outage, withReadBack bool) (list []string) {
+	for _, r := range t.findRisks(outage, withReadBack) {
+		if r.safer != "" {
+			r.text += " Use --set " + r.safer + "."
+		}
+		list = append(list, r.text)
+	}
+	return list
+}
+
+// takenRisk is a risk that a target has.
+type takenRisk struct {
+	text  string // sentences
+	safer string // the remedy as path=value, or "" if the text has it
+}
+
+func (t Target) findRisks(outage Outage, withReadBack bool) (list []takenRisk) {
 	k, _ := Find(t.Kind) // an unknown kind has no risks
 	if t.Durability == "memory" && outage >= BrokerEnded {
-		list = append(list, "The setting durability=memory acknowledges a message before it is on disk. Use --set target.durability=fsync.")
+		list = append(list, takenRisk{"The setting durability=memory acknowledges a message before it is on disk.", "target.durability=fsync"})
 	}
 	for _, r := range k.risks {
 		if r.isReadBack && !withReadBack {
@@ -61,9 +87,9 @@ func (t Target) describeRisks(outage Outage, withReadBack bool) (list []string) 
 			continue
 		}
 		if slices.Contains(k.Settings[at].Choices, r.remedy) {
-			list = append(list, "The setting "+r.setting+"="+value+" "+r.why+". Use --set target.settings."+r.setting+"="+r.remedy+".")
+			list = append(list, takenRisk{"The setting " + r.setting + "=" + value + " " + r.why + ".", "target.settings." + r.setting + "=" + r.remedy})
 		} else {
-			list = append(list, r.why+". "+r.remedy)
+			list = append(list, takenRisk{text: r.why + ". " + r.remedy})
 		}
 	}
 	return list

@@ -26,6 +26,7 @@ import (
 // finding is a run together with what is to be reported about it.
 type finding struct {
 	campaign.Saved
+	original  campaign.Saved    // the run that the campaign shrank to this one, or else this one
 	cause     checker.Cause     // zero if the run violated no property
 	violation checker.Violation // the run's first violation with that cause
 	campaign  string            // directory of the campaign that the run belongs to; "" if none
@@ -87,18 +88,22 @@ func notADirectory(dir string) error {
 
 // openFinding finds the run to pack. fingerprint may be "" for the main finding.
 func openFinding(dir, fingerprint string) (f finding, err error) {
+	var chosen result.Finding
 	switch {
 	case isCampaign(dir):
 		f.campaign = dir
-		if dir, fingerprint, err = f.chooseRun(fingerprint); err != nil {
+		if dir, chosen, err = f.chooseRun(fingerprint); err != nil {
 			return f, err
 		}
+		fingerprint = chosen.Fingerprint
 	case !stored.IsRunDir(dir):
 		return f, notADirectory(dir)
 	}
 	if f.Saved, err = campaign.OpenSaved(dir); err != nil {
 		return f, err
 	}
+	f.original = f.Saved
+	f.preferShrunkRun(chosen)
 	if f.Run.Command != f.File.Command { // another build's run is replayed, and the reader has it unpacked
 		f.Run.Command = page.ReplayCommand(".")
 	}
@@ -138,11 +143,11 @@ func orNone(list []string) string {
 }
 
 // chooseRun returns the directory of a run that shows a finding of the campaign, and that
-// finding's fingerprint.
-func (f *finding) chooseRun(fingerprint string) (dir, chosen string, err error) {
+// finding.
+func (f *finding) chooseRun(fingerprint string) (dir string, chosen result.Finding, err error) {
 	c, err := stored.Read(f.campaign)
 	if err != nil {
-		return "", "", err
+		return "", chosen, err
 	}
 	var found *result.Finding
 	for i, one := range c.Findings {
@@ -154,17 +159,41 @@ func (f *finding) chooseRun(fingerprint string) (dir, chosen string, err error) 
 	}
 	switch {
 	case len(c.Findings) == 0:
-		return "", "", fmt.Errorf("the campaign in %s has no finding; to use it as a baseline, pass it to --baseline", f.campaign)
+		return "", chosen, fmt.Errorf("the campaign in %s has no finding; to use it as a baseline, pass it to --baseline", f.campaign)
 	case found == nil:
-		return "", "", fmt.Errorf("the campaign in %s has no finding %s; it has: %s", f.campaign, fingerprint, orNone(f.others))
+		return "", chosen, fmt.Errorf("the campaign in %s has no finding %s; it has: %s", f.campaign, fingerprint, orNone(f.others))
 	}
 	for _, example := range []result.Example{found.First, found.Shortest} {
-		if dir = filepath.Join(f.campaign, example.Dir); example.Dir != "" && filepath.IsLocal(example.Dir) && stored.IsRunDir(dir) {
-			return dir, found.Fingerprint, nil
+		if f.hasKept(example.Dir) {
+			return filepath.Join(f.campaign, example.Dir), *found, nil
 		}
 	}
-	return "", "", fmt.Errorf("the campaign in %s has kept no run of the finding %s; make one with: %s", f.campaign, found.Fingerprint, format.Printable(found.First.Command))
+	return "", chosen, fmt.Errorf("the campaign in %s has kept no run of the finding %s; make one with: %s", f.campaign, found.Fingerprint, format.Printable(found.First.Command))
 }
+
+// hasKept reports whether the campaign has a run at a relative path.
+func (f finding) hasKept(dir string) bool {
+	return filepath.IsLocal(dir) && stored.IsRunDir(filepath.Join(f.campaign, dir))
+}
+
+// preferShrunkRun switches to the run that the campaign shrank, if it has kept that and its original.
+// Shrinking may have arrived at another finding, and then nothing changes.
+func (f *finding) preferShrunkRun(of result.Finding) {
+	if of.Story == nil || !f.hasKept(of.Story.Dir) || !f.hasKept(of.Shortest.Dir) {
+		return
+	}
+	shrunk, shrunkErr := campaign.OpenSaved(filepath.Join(f.campaign, of.Story.Dir))
+	original, originalErr := campaign.OpenSaved(filepath.Join(f.campaign, of.Shortest.Dir))
+	if shrunkErr != nil || originalErr != nil {
+		return
+	}
+	if shrunk.Run.Shrunk && hasViolation(shrunk, of.Fingerprint) {
+		f.Saved, f.original = shrunk, original
+	}
+}
+
+// replacesOriginal reports whether the run is a smaller one than the scenario gives.
+func (f finding) replacesOriginal() bool { return f.Dir != f.original.Dir }
 
 // remarkable reports whether a run without a violation shows something worth reporting.
 func (f finding) remarkable() bool { return len(f.alarming()) > 0 || len(f.differences()) > 0 }
@@ -191,9 +220,13 @@ func (f finding) shownBy(run campaign.Saved) bool {
 	if other := (finding{Saved: run}); !f.violated() {
 		return len(f.alarming()) > 0 && len(other.alarming()) > 0 || len(f.differences()) > 0 && len(other.differences()) > 0
 	}
+	return hasViolation(run, f.cause.Fingerprint)
+}
+
+func hasViolation(run campaign.Saved, fingerprint string) bool {
 	for _, p := range run.Verdict.Properties {
 		for _, v := range p.Violations {
-			if v.Identify(p.Slug).Fingerprint == f.cause.Fingerprint {
+			if v.Identify(p.Slug).Fingerprint == fingerprint {
 				return true
 			}
 		}
@@ -256,10 +289,11 @@ func (f finding) sample(dir string) (*Sample, error) {
 	return s, nil
 }
 
-// scenario returns the name and text of the scenario from which the run's plan was made. A run
+// scenario returns the name and text of the scenario from which the original plan was made. A run
 // does not store it, so it tries the names that the run and its campaign recorded, and accepts
 // one only if it still gives the same plan. named is the user's choice, or "".
 func (f finding) scenario(named string, settings []string) (name string, source []byte, err error) {
+	f.Saved = f.original
 	candidates := []string{named}
 	if named == "" {
 		candidates = []string{campaign.ScenarioIn(f.File.Command), f.Run.Scenario, "targets/" + f.Run.Scenario, f.Run.Scenario + ".yaml"}

@@ -118,7 +118,7 @@ func Write(o Options) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	p := &packer{finding: f, settings: campaign.LineageOf(f.File).Settings, files: map[string][]byte{}}
+	p := &packer{finding: f, settings: campaign.LineageOf(f.original.File).Settings, files: map[string][]byte{}}
 	p.name = unsafeInName.ReplaceAllString(fmt.Sprintf("finding-%.60s-%d", f.Run.Scenario, f.Run.Seed), "-")
 	p.Result = Result{
 		Archive: cmp.Or(o.Out, p.name+".tar.gz"), Run: f.Dir, Property: f.cause.Property, Fingerprint: f.cause.Fingerprint,
@@ -270,6 +270,9 @@ func (p *packer) addScenario(o Options) error {
 	if p.finding.Run.Client != nil && p.Image == "" {
 		p.omit("The run's client program, and its system file if it has one, are not in the archive. They are needed to reproduce the run.")
 	}
+	if from := p.finding.original.Run; p.finding.replacesOriginal() {
+		p.omit("The simulator shrank this run from seed %d of the scenario in the world %s. That larger run is left out.", from.Seed, from.World)
+	}
 	name, source, err := p.finding.scenario(o.Scenario, p.settings)
 	if shrunk, _ := p.read(shrink.ScenarioName, maxTotal/4); shrunk != nil && p.finding.Run.Shrunk && o.Scenario == "" {
 		name, source, err = filepath.Join(p.finding.Dir, shrink.ScenarioName), shrunk, nil
@@ -283,7 +286,7 @@ func (p *packer) addScenario(o Options) error {
 		p.add(scenarioName, []byte(p.redactor.Text(text)))
 	case o.Scenario != "":
 		return fmt.Errorf("--scenario %s: %w", o.Scenario, err)
-	case p.finding.Run.Shrunk:
+	case p.finding.original.Run.Shrunk:
 		p.omit("There is no scenario file, because the plan was shrunk. The plan is enough to reproduce the run.")
 	default:
 		p.omit("The scenario file was not found, or has changed. The plan is enough to reproduce the run.")

@@ -11,6 +11,7 @@ import (
 
 	"pestle/campaign"
 	"pestle/checker"
+	"pestle/faults"
 	"pestle/internal/format"
 	"pestle/internal/worlds"
 	"pestle/reports"
@@ -18,6 +19,7 @@ import (
 	"pestle/reports/page"
 	"pestle/systems"
 	"pestle/systems/catalog"
+	"pestle/systems/target"
 )
 
 // Limits that keep the README short enough for an issue.
@@ -72,18 +74,34 @@ func (p *packer) title() string {
 	return format.Printable(fmt.Sprintf("%s logs: %.100s", p.system(), f.alarming()[0].Text))
 }
 
-// flags returns the arguments that select the run's world and settings, with the given version.
-func (p *packer) flags(version string) string {
-	text := " --world " + format.Quoted(p.finding.Run.World)
-	for _, setting := range p.settings {
-		if version == "" || !strings.HasPrefix(setting, "target.version=") {
-			text += " --set " + format.Quoted(setting)
-		}
-	}
+// flags returns the arguments that select the original run's world and settings, with the given
+// version and further changes, each as path=value.
+func (p *packer) flags(version string, changes ...string) string {
 	if version != "" {
-		text += " --set " + format.Quoted("target.version="+version)
+		changes = append(slices.Clone(changes), "target.version="+version)
+	}
+	isChanged := func(setting string) bool {
+		path, _, _ := strings.Cut(setting, "=")
+		return slices.ContainsFunc(changes, func(change string) bool { return strings.HasPrefix(change, path+"=") })
+	}
+	text := " --world " + format.Quoted(p.finding.original.Run.World)
+	for _, setting := range append(slices.DeleteFunc(slices.Clone(p.settings), isChanged), changes...) {
+		text += " --set " + format.Quoted(setting)
 	}
 	return text
+}
+
+// saferSettings returns the known remedies for the run's settings, if the finding is a loss that those
+// settings can cause under the scenario's faults.
+func (p *packer) saferSettings() []string {
+	plan := p.finding.original.Plan
+	if p.finding.cause.Property != checker.NoDataLoss {
+		return nil
+	}
+	if slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss }) {
+		return plan.Target.SaferSettings(target.Blackout)
+	}
+	return plan.Target.SaferSettings(target.BrokerEnded)
 }
 
 // rateCommand returns the command that measures the rate. scenario and run name the scenario
@@ -98,10 +116,13 @@ func (p *packer) rateCommand(scenario, run string) string {
 	return fmt.Sprintf("pestle campaign %s --seeds %d%s --out finding", format.Quoted(scenario), suggestedSeeds, p.flags(p.release()))
 }
 
-// baselineCommand returns the command that runs a baseline, with a placeholder for what differs.
+// baselineCommand returns the command that runs a baseline. It has a placeholder for what differs only
+// if no remedy is known.
 func (p *packer) baselineCommand(scenario string) string {
-	flags := p.flags("") + " --set KEY=VALUE"
-	if p.release() != "" {
+	flags := p.flags("", "KEY=VALUE")
+	if safer := p.saferSettings(); len(safer) > 0 {
+		flags = p.flags(p.release(), safer...)
+	} else if p.release() != "" {
 		flags = p.flags("OTHER_VERSION")
 	}
 	if scenario = format.Quoted(cmp.Or(scenario, "SCENARIO")); !p.finding.violated() {
@@ -229,7 +250,7 @@ func (p *packer) describeFinding(m *markdown) {
 func (p *packer) describeSetup(m *markdown) {
 	f := p.finding
 	t, env := f.Plan.Target, f.Run.Environment
-	var settings, faults []string
+	var settings, counts []string
 	for _, key := range slices.Sorted(maps.Keys(t.Settings)) {
 		settings = append(settings, key+"="+t.Settings[key])
 	}
@@ -237,7 +258,7 @@ func (p *packer) describeSetup(m *markdown) {
 		settings = append(settings, "durability="+t.Durability)
 	}
 	for _, kind := range slices.Sorted(maps.Keys(f.File.Faults)) {
-		faults = append(faults, fmt.Sprintf("%s × %d", kind, f.File.Faults[kind]))
+		counts = append(counts, fmt.Sprintf("%s × %d", kind, f.File.Faults[kind]))
 	}
 	client := "built into Pestle"
 	if c := f.Run.Client; c != nil {
@@ -265,7 +286,7 @@ func (p *packer) describeSetup(m *markdown) {
 			format.Counted(int64(len(f.Plan.Workload.Consumers)), "consumer"), format.Counted(f.File.Totals.Acked, "message"))},
 		{"Client program", client},
 		{"Application", strings.Join(programs, "; ")},
-		{"Faults that took effect", orNone(faults)},
+		{"Faults that took effect", orNone(counts)},
 		{"Harness", fmt.Sprintf("Pestle %s on %s/%s with %s", env.Pestle, env.OS, env.Arch, format.Counted(int64(env.CPUs), "CPU"))},
 	} {
 		if row[1] != "" { // redact first: escaping could hide a secret's key
@@ -389,7 +410,7 @@ func (p *packer) describeReproduction(m *markdown) {
 	if len(needed) > 0 {
 		m.paragraph(p.redactor.Text("The archive lacks the programs that the run used. Unpack it in a checkout that has them: " + strings.Join(needed, ", ") + "."))
 	}
-	byPlan := p.scenario == "" || len(needed) > 0 // the scenario's paths start at its own directory
+	byPlan := p.scenario == "" || f.replacesOriginal() || len(needed) > 0 // the scenario's paths start at its own directory
 	if byPlan && f.Run.VM != nil {
 		lines = append(lines, "pestle replay . --current")
 	} else if byPlan {
