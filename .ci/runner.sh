@@ -2,9 +2,10 @@
 # Runs the steps of the plan, and remembers how far ".ci/run full" got.
 
 step_names=()
-step_pid= # of the running step
 preparation_pid= # of the running preparation
 declare -A step_about step_group group_steps
+declare -A step_pid # of each running step
+declare -A starts_with # for a step, the next step, which runs beside it
 declare -A prepared_from # for a step, the later step whose preparation starts with it
 declare -A step_result step_seconds # a result is passed, failed, interrupted or "passed earlier"
 
@@ -16,13 +17,19 @@ step() {
 	group_steps[$group]+=" $1"
 }
 
+# beside NAME declares that the last step starts with the step NAME before it, if the plan has both.
+# Both must mostly wait, and only one may use Docker.
+beside() { starts_with[$1]=${step_names[-1]}; }
+
+is_planned() { [[ -n $1 && " ${plan[*]} " == *" $1 "* ]]; }
+
 # prepare NAME FROM declares that the function prepare_NAME fills the build cache for the step NAME. It
 # starts with the earlier step FROM, and gets only the CPU time that the steps leave unused.
 prepare() { prepared_from[$2]=$1; }
 
 start_preparation() {
 	local later=${prepared_from[$1]:-}
-	[[ -n $later && " ${plan[*]} " == *" $later "* ]] && command -v chrt >/dev/null || return 0
+	is_planned "$later" && command -v chrt >/dev/null || return 0
 	set -m
 	(chrt --idle --pid 0 "$BASHPID" && "prepare_$later") </dev/null &>"$tmp/preparation.log" &
 	preparation_pid=$!
@@ -53,7 +60,9 @@ run_plan() {
 		if [[ -n $failed_in && $failed_in/${step_group[$name]} != check/check ]] && ! $keep_going; then break; fi
 		[[ " ${prepared_from[*]} " != *" $name "* ]] || stop_preparation
 		start_preparation "$name"
-		run_step "$name"
+		start_step "$name"
+		if is_planned "${starts_with[$name]:-}"; then start_step "${starts_with[$name]}"; fi
+		await_step "$name"
 		if [[ ${step_result[$name]} == failed ]]; then
 			failed_in=${step_group[$name]}
 		elif [[ ${step_group[$name]} == full ]]; then
@@ -82,10 +91,10 @@ open_progress() {
 	fi
 }
 
-# run_step NAME runs a step, and shows and saves its output.
-run_step() {
-	local current=$1 log=$tmp/logs/$1.log started=$SECONDS code=0
-	printf '\n==> %s: %s\n' "$current" "${step_about[$current]}"
+# start_step NAME starts a step that has not started yet, and saves its output.
+start_step() {
+	local current=$1 log=$tmp/logs/$1.log
+	[[ -z ${step_result[$current]:-} ]] || return 0
 	step_result[$current]=interrupted
 	touch "$log"
 	# The step has its own process group, so that stop_step reaches its children. It writes
@@ -96,33 +105,39 @@ run_step() {
 		trap 'echo "${BASH_SOURCE[0]}:$LINENO: exit code $? from: $BASH_COMMAND" >"$log.command"' ERR
 		"step_${current//-/_}"
 	) </dev/null >>"$log" 2>&1 &
-	step_pid=$!
+	step_pid[$current]=$!
 	set +m
-	tail -n +1 -f -s 0.1 --pid "$step_pid" "$log" &
-	wait "$step_pid" || code=$?
-	step_pid=
-	wait
-	step_seconds[$current]=$((SECONDS - started))
-	step_result[$current]=passed
-	((code == 0)) || step_result[$current]=failed
 }
 
-# stop_step ends an interrupted step. Its runs get 30 s to remove their mounts and containers.
+# await_step NAME shows the output of a step until it ends. Its time is that of this wait.
+await_step() {
+	local name=$1 started=$SECONDS code=0 tail_pid
+	printf '\n==> %s: %s\n' "$name" "${step_about[$name]}"
+	tail -n +1 -f -s 0.1 --pid "${step_pid[$name]}" "$tmp/logs/$name.log" &
+	tail_pid=$!
+	wait "${step_pid[$name]}" || code=$?
+	unset "step_pid[$name]"
+	wait "$tail_pid"
+	step_seconds[$name]=$((SECONDS - started))
+	step_result[$name]=passed
+	((code == 0)) || step_result[$name]=failed
+}
+
+# stop_step PID ends an interrupted step. Its runs get 30 s to remove their mounts and containers.
 stop_step() {
-	[[ -n $step_pid ]] || return 0
-	kill -TERM -- "-$step_pid"
+	kill -TERM -- "-$1"
 	for _ in {1..150}; do
-		kill -0 -- "-$step_pid" || return 0
+		kill -0 -- "-$1" || return 0
 		sleep 0.2
 	done
-	kill -KILL -- "-$step_pid"
+	kill -KILL -- "-$1"
 } 2>/dev/null
 
 # finish stops what the steps started. Unless all passed, it keeps their logs and run directories.
 finish() {
 	local code=$? pid file
 	set +e
-	stop_step
+	for pid in "${step_pid[@]}"; do stop_step "$pid"; done
 	stop_preparation
 	for pid in $(stray_processes); do kill -KILL "$pid" 2>/dev/null; done
 	for file in "$tmp"/engines/*.pid "$tmp/engine.pid"; do stop_engine "$file"; done

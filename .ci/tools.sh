@@ -28,11 +28,14 @@ need_programs() {
 	((${#packages[@]} == 0)) || install_packages "${packages[@]}"
 }
 
+# in_turn PROGRAM... keeps two steps from installing or building at once.
+in_turn() { mkdir -p "$cache" && flock --close "$cache" "$@"; }
+
 install_packages() {
 	if ((EUID != 0)) || ! command -v apt-get >/dev/null; then
 		missing_tool "this step needs the Debian packages $*; install them, or run .ci/run as root on Debian"
 	fi
-	{ apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y -qq --no-install-recommends "$@"; } ||
+	{ in_turn apt-get update -qq && DEBIAN_FRONTEND=noninteractive in_turn apt-get -o DPkg::Lock::Timeout=300 install -y -qq --no-install-recommends "$@"; } ||
 		missing_tool "could not install the Debian packages $*"
 }
 
@@ -52,7 +55,7 @@ with_less_gc() { GOGC=400 GOMEMLIMIT=5GiB "$@"; }
 
 need_pestle() {
 	need_go
-	[[ -x $pestle ]] || with_less_gc go build -o "$pestle" ./cmd/pestle
+	[[ -x $pestle ]] || with_less_gc in_turn go build -o "$pestle" ./cmd/pestle
 }
 
 need_detlint() {

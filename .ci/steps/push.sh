@@ -52,6 +52,7 @@ step_go_nsq() {
 }
 
 step python 'the Python client against a model, scripted nodes and real brokers'
+beside go-nsq
 step_python() {
 	need_pestle
 	need_python
@@ -68,12 +69,25 @@ step_process() {
 	expect 0 "$pestle" check "$tmp/leader-kill"
 }
 
+step docker 'one run in the Docker world'
+beside process
+step_docker() {
+	need_pestle
+	need_docker_engine
+	expect 0 "$pestle" run scenarios/first-light.yaml --world docker --seed 1 --shrink 0 --out "$tmp/docker-run"
+	"$pestle" down
+}
+
 step service 'a fault at each step finds the bugs of the example service, and passes the correct one'
 step_service() {
 	need_pestle
 	need_python
 	.ci/application "$pestle" python --set 'standard.skip=[outages, calls, deployments, joins, restarts, inputs]' --set standard.hold=1s --set phases.drain=12s
 }
+
+step project 'a faulty Compose project, as if on a remote engine'
+beside service
+step_project() { check_project faulty; }
 
 step kafka 'one run on real Kafka'
 step_kafka() {
@@ -83,17 +97,6 @@ step_kafka() {
 	"$pestle" systems install "kafka@$kafka_version"
 	expect 0 "$pestle" run .ci/testdata/kafka.yaml --set "target.version=$kafka_version" --seed 1 --shrink 0 --out "$tmp/kafka"
 }
-
-step docker 'one run in the Docker world'
-step_docker() {
-	need_pestle
-	need_docker_engine
-	expect 0 "$pestle" run scenarios/first-light.yaml --world docker --seed 1 --shrink 0 --out "$tmp/docker-run"
-	"$pestle" down
-}
-
-step project 'a faulty Compose project, as if on a remote engine'
-step_project() { check_project faulty; }
 
 step some-defects 'a slice of the table of defects: a broken broker fails the gate, or its hazard is named'
 step_some_defects() {
