@@ -54,6 +54,9 @@ func (r *Run) Explain(plan scenarios.Plan, verdict checker.Verdict, walk func(fu
 			x.Headline = r.service(verdict).Sentence(check.Violation(v.Violation))
 		default:
 			d = f.diagnose(r.FileTrial)
+			if r.KnownBugOf(v.property.Slug, v.Code) != "" { // the broker's own bug explains the harm
+				d.Doubt = ""
+			}
 			x.Headline, x.Hints, x.Doubt = d.Sentence, d.Remedies, d.Doubt
 		}
 		if i == 0 {

@@ -11,6 +11,7 @@ import (
 	"pestle/history"
 	"pestle/reports/page/pagetest"
 	"pestle/scenarios"
+	"pestle/systems/known"
 	"pestle/systems/target"
 )
 
@@ -150,6 +151,17 @@ func TestALossOnTheFUSEDiskNamesSyncfs(t *testing.T) {
 		if lines := run.Diagnosis.lines(); strings.Contains(lines, "syncfs") != c.named {
 			t.Errorf("appendfsync=%s and the model %q: %q", c.appendfsync, c.model, lines)
 		}
+	}
+}
+
+func TestALossThatAKnownBugExplainsDoesNotNameSyncfs(t *testing.T) {
+	c := newBrokerCase("redis", map[string]string{"appendfsync": "always"}).ack(2, "producer-1-1").
+		fault(3, faults.Fault{Kind: faults.PowerLoss, Model: faults.ModelTotal})
+	run, verdict := c.fails(checker.NoDataLoss, checker.Violation{T: 9 * second, ID: "producer-1-1"})
+	run.KnownBugs = []KnownBug{{Property: checker.NoDataLoss, Bug: known.Describe("redis-failed-sync")}}
+	run.Explain(c.plan, verdict, c.walk)
+	if lines := run.Diagnosis.lines(); strings.Contains(lines, "syncfs") {
+		t.Errorf("the diagnosis blames the disk: %q", lines)
 	}
 }
 

@@ -26,7 +26,7 @@ const (
 
 // signatures returns the signatures of all bugs. The first that explains a violation names its bug.
 func signatures() []signature {
-	return slices.Concat(natsBugs(), rabbitMQBugs(), kafkaBugs(), redisBugs(), fileBugs(), beanstalkdDiskBugs(), rabbitMQDiskBugs(), failedReadBugs())
+	return slices.Concat(natsBugs(), rabbitMQBugs(), kafkaBugs(), redisBugs(), fileBugs(), natsDiskBugs(), beanstalkdDiskBugs(), rabbitMQDiskBugs(), failedReadBugs())
 }
 
 var (

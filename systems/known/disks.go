@@ -32,6 +32,21 @@ func logged(text string) func(sighting) bool {
 	return func(s sighting) bool { return strings.Contains(s.Logs[s.last().Target], text) }
 }
 
+func natsDiskBugs() []signature {
+	bug := Bug{"nats-failed-sync", "a power loss undoes the messages that were acknowledged after a failed sync and a restart", "", "nats"}
+	trigger := []step{{kinds: "fsync-error"}, {kinds: "power-loss"}}
+	cutItsBlock := func(s sighting) bool {
+		isSameServer := s.trigger[0].Target == s.last().Target
+		return isSameServer && logged("Critical write error: sync ")(s) && logged("past last stream sequence")(s)
+	}
+	return []signature{{
+		Bug: bug, system: "nats", trigger: trigger, causes: lost,
+		evidence: func(s sighting) bool { return cutItsBlock(s) && s.ackedBetween(s.trigger[0].From, s.last().To) },
+	}, {
+		Bug: bug, system: "nats", trigger: trigger, causes: "position-consistency ack-position-order", evidence: cutItsBlock,
+	}}
+}
+
 func beanstalkdDiskBugs() []signature {
 	directory := Bug{"beanstalkd-directory", "a power loss removes a new binlog file, whose directory was not synced", "", "beanstalkd"}
 	silent := Bug{"beanstalkd-silent-consumer", "the jobs of a silent consumer stay reserved beyond their time to run", "", "beanstalkd"}

@@ -19,6 +19,8 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 		{"nats-damaged-sequence", "file-damage", "comes-back/broker-absent", "Server is ready\nStarting nats-server\nStarting restore for stream"},
 		{"nats-damaged-sequence", "file-damage", "comes-back/broker-crashed", "server.(*msgBlock).indexCacheBuf(0x1)"},
 		{"nats-probe-file", "power-loss", "comes-back/broker-absent", "JetStream account '_test_17' could not be resolved"},
+		{"nats-failed-sync", "fsync-error power-loss", "no-data-loss/acked-message-lost", "Critical write error: sync 1.blk\n215 past last stream sequence of 153"},
+		{"nats-failed-sync", "fsync-error power-loss", "position-consistency/position-conflict", "Critical write error: sync 1.blk\n215 past last stream sequence of 153"},
 		{"nats-7567", "partition pause power-loss", "last-value/value-stale", ""},
 		{"nats-interest-move", "reassign", "no-data-loss/requeued-message-lost", "All consumers not online"},
 		{"nats-scale-up-kill", "set-replicas kill", "comes-back/broker-absent", "catchup aborted, no leader for stream"},

@@ -86,6 +86,10 @@ func natsTriggers() []Trigger {
 		Parts: []string{"in-recovery", "posix", "untorn"}, Model: "total", Trials: "* * *_test_*",
 		concerns: func(t Target) bool { return !isCluster(t) },
 	}, {
+		Bug: "nats-failed-sync", Reason: "No sync fails, because a single NATS server then loses the later messages in a power loss.",
+		Parts: []string{"failing-syncs"}, Faults: "fsync-error", Needs: []string{"power-loss"},
+		concerns: func(t Target) bool { return !isCluster(t) },
+	}, {
 		Bug: "nats-7567", Reason: "No server is paused, because with NATS's default sync interval a pause and a power loss during a partition undo acknowledged writes.",
 		Faults: "pause", Needs: []string{"partition", "power-loss"}, concerns: syncsLate,
 	}, {
