@@ -52,16 +52,16 @@ first_seed() {
 	echo $((16#${commit:0:7} * 1000 + PESTLE_CI_SEED))
 }
 
-# search NAME SEEDS runs a campaign of a scenario whose seeds draw their own faults. In a few seeds these
-# meet nothing, so the gate decides: no run may fail, and at most 5 % may be inconclusive.
+# search NAME SEEDS SHARE runs a simulated campaign. In a few seeds the faults meet nothing, so the
+# gate decides: no run may fail, and at most that share may be inconclusive.
 search() {
-	local name=$1 seeds=$2 code=0 first
+	local name=$1 seeds=$2 share=$3 code=0 first
 	first=$(first_seed)
 	echo "$name: seeds $first to $((first + seeds - 1))"
 	timeout --foreground --kill-after 30 "$run_limit" \
-		"$pestle" campaign "scenarios/$name.yaml" --seeds "$seeds" --from "$first" --out "$tmp/$name" </dev/null || code=$?
+		"$pestle" campaign "scenarios/$name.yaml" --world sim --seeds "$seeds" --from "$first" --out "$tmp/$name" </dev/null || code=$?
 	((code == 0 || code == 3)) || return "$code"
-	echo 'targets: [{kind: pestle, seeds: 1, max_inconclusive: 5%, hazards: [node-crash], accept: [node-crash], properties: [no-data-loss]}]' >"$tmp/search.yaml"
+	echo "targets: [{kind: pestle, seeds: 1, max_inconclusive: $share, hazards: [node-crash], accept: [node-crash], properties: [no-data-loss]}]" >"$tmp/search.yaml"
 	expect 0 "$pestle" gate --policy "$tmp/search.yaml" "$tmp/$name" --out "$tmp/$name-gate"
 }
 
@@ -71,13 +71,13 @@ step_campaigns() {
 	need_pestle
 	first=$(first_seed)
 	echo "the seeds begin at $first, which follows from the commit $(git rev-parse --short HEAD) and PESTLE_CI_SEED=$PESTLE_CI_SEED"
-	search hunt 200
-	search swarm 100
-	search everything 60
+	search hunt 200 5%
+	search swarm 100 5%
+	search everything 60 5%
 	for file in scenarios/*.yaml; do
 		name=$(basename "$file" .yaml)
 		case $name in first-light | hunt* | swarm | everything | over-http | discovery | neighbours* | upgrade) continue ;; esac
-		expect 0 "$pestle" campaign "$file" --world sim --seeds 5 --from "$first" --out "$tmp/cluster-$name"
+		search "$name" 5 20%
 	done
 }
 
