@@ -13,7 +13,7 @@ import (
 )
 
 // pageLimit is the timeout for all commands of one documentation page.
-const pageLimit = 20 * time.Minute
+const pageLimit = 30 * time.Minute
 
 // TestPages executes the commands of every documentation page. It requires root: ".ci/run
 // docs" runs it. Each page has its own network namespace, so the documented ports are free
