@@ -293,16 +293,16 @@ func (f finding) sample(dir string) (*Sample, error) {
 // does not store it, so it tries the names that the run and its campaign recorded, and accepts
 // one only if it still gives the same plan. named is the user's choice, or "".
 func (f finding) scenario(named string, settings []string) (name string, source []byte, err error) {
-	f.Saved = f.original
+	made := f.original
 	candidates := []string{named}
 	if named == "" {
-		candidates = []string{campaign.ScenarioIn(f.File.Command), f.Run.Scenario, "targets/" + f.Run.Scenario, f.Run.Scenario + ".yaml"}
+		candidates = []string{campaign.ScenarioIn(made.File.Command), made.Run.Scenario, "targets/" + made.Run.Scenario, made.Run.Scenario + ".yaml"}
 		if c, err := stored.Read(f.campaign); f.campaign != "" && err == nil {
 			for _, s := range c.Scenarios {
 				candidates = append(candidates, s.File)
 			}
 		}
-		candidates = append(candidates, besideAncestors(f.Dir, candidates)...)
+		candidates = append(candidates, besideAncestors(made.Dir, candidates)...)
 	}
 	for _, name := range candidates {
 		var file string
@@ -314,16 +314,16 @@ func (f finding) scenario(named string, settings []string) (name string, source 
 		if parsed, err = scenarios.Parse(file, source, settings); err != nil {
 			continue
 		}
-		if parsed, err = parsed.OnRelease(f.Plan.Target.Version); err != nil {
+		if parsed, err = parsed.OnRelease(made.Plan.Target.Version); err != nil {
 			continue
 		}
-		if plan, err = scenarios.Expand(parsed.In(f.Run.World), f.Run.Seed); err != nil {
+		if plan, err = scenarios.Expand(parsed.In(made.Run.World), made.Run.Seed); err != nil {
 			continue
 		}
-		if plan.Sealed().Hash() == f.Plan.Sealed().Hash() {
+		if plan.Sealed().Hash() == made.Plan.Sealed().Hash() {
 			return name, source, nil
 		}
-		err = fmt.Errorf("with seed %d it gives another plan than the run used", f.Run.Seed)
+		err = fmt.Errorf("with seed %d it gives another plan than the run used", made.Run.Seed)
 	}
 	return "", nil, err
 }
