@@ -35,6 +35,7 @@ func packerOfService(t *testing.T) *packer {
 	if p.finding.Plan, err = scenarios.Expand(s.In(scenarios.WorldProcess), 1); err != nil {
 		t.Fatal(err)
 	}
+	p.finding.original = p.finding.Saved
 	return p
 }
 
