@@ -141,7 +141,14 @@ func (g *Group) Campaign() { g.guard(func() { _ = g.node.Campaign() }) }
 
 // Step passes a message from another node to Raft, which drops stale or unexpected
 // messages.
-func (g *Group) Step(m *pb.Message) { g.guard(func() { _ = g.node.Step(m) }) }
+func (g *Group) Step(m *pb.Message) {
+	g.guard(func() {
+		g.checkAppend(m)
+		if !g.rejectsAcknowledged(m) {
+			_ = g.node.Step(m)
+		}
+	})
+}
 
 // Respond passes to Raft a message from Append.Responses that is addressed to this node.
 func (g *Group) Respond(m *pb.Message) { g.guard(func() { _ = g.node.Step(m) }) }
