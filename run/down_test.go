@@ -152,7 +152,7 @@ func TestARunWhoseBrokersDoNotComeBackEndsSoonAfterItsBound(t *testing.T) {
 				if last := slices.Max(h.imposed); last > h.boundAt+second {
 					t.Errorf("%s, %d nodes, a broker that %s: a fault started %d s after the bound", name, nodes, restart, (last-h.boundAt)/second)
 				}
-				if why := strings.Join(h.m.LeftOut(), "; "); !strings.Contains(why, EndedEarly) {
+				if why := strings.Join(h.m.LeftOut(), "; "); !strings.Contains(why, EndedEarly) || nodes == 1 && strings.Contains(why, "majority") {
 					t.Errorf("%s, %d nodes, a broker that %s: the run has left out %q", name, nodes, restart, why)
 				}
 			}

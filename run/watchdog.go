@@ -80,7 +80,11 @@ func (m *Machine) endWithoutMajority() {
 	}
 	if len(gone) > left || len(gone) == left && left > 1 {
 		m.skipRemainingFaults()
-		m.endEarly("because no majority was left without " + strings.Join(gone, " and "))
+		why := "because no majority was left without " + strings.Join(gone, " and ")
+		if len(gone)+left == 1 {
+			why = "because its only broker was given up"
+		}
+		m.endEarly(why)
 	}
 }
 
