@@ -42,7 +42,7 @@ func (r *Run) Measure(t *Tally, verdict checker.Verdict) {
 }
 
 // countLost returns the number of acknowledged messages that were lost, and whether there may be more. A
-// message is one violation for each channel that misses it.
+// message is one violation for each channel that misses it. What a vanished topic or channel held is not known.
 func countLost(verdict checker.Verdict) (lost int64, more bool) {
 	ids := map[string]bool{}
 	for _, p := range verdict.Properties {
@@ -55,7 +55,7 @@ func countLost(verdict checker.Verdict) (lost int64, more bool) {
 				ids[v.ID] = true
 			}
 		}
-		more = p.Total > int64(len(known)) || p.Status == checker.Inconclusive
+		more = p.Total > int64(len(known)) || p.Status == checker.Inconclusive || slices.ContainsFunc(known, checker.Violation.Vanished)
 	}
 	return int64(len(ids)), more
 }
@@ -68,7 +68,7 @@ func (r Run) StallWarnings(bound int64) []string {
 		return nil
 	}
 	o := f.Recovery
-	return []string{fmt.Sprintf("Nothing that %s sent was acknowledged for %s while a majority of the brokers was up, after fault %d (%s of %s). The recovery bound is %s.",
+	return []string{fmt.Sprintf("Nothing that %s sent was acknowledged for %s while enough brokers were up, after fault %d (%s of %s). The recovery bound is %s.",
 		o.Producer, format.Span(o.Counted), o.Fault, o.Kind, o.Target, format.Span(bound))}
 }
 

@@ -24,6 +24,25 @@ func TestLostMessagesAreCountedOncePerMessage(t *testing.T) {
 	}
 }
 
+func TestAVanishedTopicOrChannelMakesTheLostMessagesALowerBound(t *testing.T) {
+	for _, code := range []string{"topic-vanished", "channel-vanished"} {
+		loss := checker.Property{Slug: checker.NoDataLoss, Status: checker.Fail, Total: 1, Violations: []checker.Violation{{Code: code}}}
+		if lost, more := countLost(checker.Verdict{Properties: []checker.Property{loss}}); lost != 0 || !more {
+			t.Errorf("%s: %d lost, more: %v; want a lower bound of 0", code, lost, more)
+		}
+	}
+}
+
+func TestTheWarningOfAStallCallsNoSingleBrokerAMajority(t *testing.T) {
+	c := newBrokerCase("nats", nil).outage(2, faults.Kill).send(4, quoted).ack(36, quoted)
+	c.plan.Target.Nodes = 1
+	run := Run{World: scenarios.WorldProcess}
+	run.Measure(Count(c.plan, c.events), passing())
+	if warnings := run.StallWarnings(15 * second); len(warnings) != 1 || strings.Contains(warnings[0], "majority") {
+		t.Errorf("warnings %q", warnings)
+	}
+}
+
 func TestOneStalledProducerIsNamedEverywhere(t *testing.T) {
 	c := newBrokerCase("rabbitmq", nil)
 	c.plan.Target.Nodes = 3

@@ -32,7 +32,7 @@ type Figures struct {
 	Acked      int64 `json:"acked"`               // messages that were acknowledged
 	Sending    int64 `json:"sending"`             // time from the first try to the last acknowledgement; the throughput is acked divided by it
 	Lost       int64 `json:"lost"`                // acknowledged messages that were lost, on however many channels
-	LostMore   bool  `json:"lost_more,omitempty"` // whether lost is only a lower bound, because no-data-loss is inconclusive or has too many violations to list
+	LostMore   bool  `json:"lost_more,omitempty"` // whether lost is a lower bound: no-data-loss is inconclusive, omits violations, or found a vanished topic or channel
 	Duplicated int64 `json:"duplicated"`          // messages that the consumers of one channel finished more than once
 	Abandoned  int64 `json:"abandoned"`           // messages that their producer gave up
 
