@@ -179,7 +179,7 @@ func (f *brokerFailure) diagnose(trial *FileTrial) *Diagnosis {
 	case checker.NoDataLoss, checker.LastValue:
 		f.hintAtLoss(d)
 		if f.mayMissSyncs && d.Remedies == nil && f.outage() >= target.PowerWasLost {
-			d.Doubt = unseenSyncs
+			d.Doubt = f.describeUnseenSyncs()
 		}
 	}
 	d.Sentence = who + " " + harm + " " + f.circumstances() + "."
@@ -187,7 +187,15 @@ func (f *brokerFailure) diagnose(trial *FileTrial) *Diagnosis {
 	return d
 }
 
-const unseenSyncs = "The FUSE disk of this run does not see the calls sync and syncfs. If the broker relies on them, that may be the cause; test it from a system file with --world process, where Pestle honours them."
+// describeUnseenSyncs returns the doubt about a loss on the FUSE disk, with a test that the target allows.
+func (f *brokerFailure) describeUnseenSyncs() string {
+	text := "The FUSE disk of this run does not see the calls sync and syncfs. If the broker relies on them, that may be the cause. " +
+		"A scenario without disk faults, whose power losses have no model, uses the real disk; a loss there has another cause."
+	if f.plan.TracesSyncs() {
+		text += " With --world process, Pestle honours these calls on the FUSE disk too."
+	}
+	return text
+}
 
 // harms holds what a broker does if it violates a property, or one cause of it.
 var harms = map[string]string{

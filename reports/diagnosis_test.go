@@ -154,6 +154,15 @@ func TestALossOnTheFUSEDiskNamesSyncfs(t *testing.T) {
 	}
 }
 
+func TestTheHintOnSyncfsNeedsNoSystemFile(t *testing.T) {
+	run, _ := newBrokerCase("redis", map[string]string{"appendfsync": "always"}).ack(2, "producer-1-1").
+		fault(3, faults.Fault{Kind: faults.PowerLoss, Model: faults.ModelTotal}).
+		fails(checker.NoDataLoss, checker.Violation{T: 9 * second, ID: "producer-1-1"})
+	if hint := run.Diagnosis.Doubt; !strings.Contains(hint, "real disk") || strings.Contains(hint, "--world process") {
+		t.Errorf("the hint is %q", hint)
+	}
+}
+
 func TestALossThatAKnownBugExplainsDoesNotNameSyncfs(t *testing.T) {
 	c := newBrokerCase("redis", map[string]string{"appendfsync": "always"}).ack(2, "producer-1-1").
 		fault(3, faults.Fault{Kind: faults.PowerLoss, Model: faults.ModelTotal})
