@@ -37,6 +37,7 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 		for _, concession := range remarks.Concessions {
 			text += verbatim("promise", concession)
 		}
+		text += run.adviceOnWholeRun(cmp.Or(o.Next, next))
 	case HarnessError:
 		// The error text is not line-wrapped, because it may contain a path or a command.
 		text, next = verbatim("cause", run.HarnessError), run.doctorCommand()
@@ -77,6 +78,18 @@ func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) 
 	}
 	if next = cmp.Or(o.Next, next); next != "" {
 		text += verbatim("next", next)
+	}
+	return text
+}
+
+// adviceOnWholeRun returns the hints for a failed run if it was interrupted, or if its next command
+// replays only a part of it.
+func (r Run) adviceOnWholeRun(next string) (text string) {
+	if r.Partial && r.Command != "" && !r.serviceState().ChoseFaults { // each standard fault is judged by itself
+		text += labelled("hint", "The run was interrupted, so it may show only a symptom. This command runs it to its end:") + verbatim("", r.Command)
+	}
+	if caveat := CaveatOf(next); caveat != "" && !r.isNarrowed() {
+		text += labelled("hint", caveat)
 	}
 	return text
 }

@@ -224,6 +224,14 @@ func (x *Explanation) EpisodeCommand(dir string) string {
 	return fmt.Sprintf("%s --only episode-%d", page.ReplayCommand(dir), x.Suspects[0].Episode)
 }
 
+// CaveatOf returns the hint that goes with a suggested command if that is an EpisodeCommand, and otherwise "".
+func CaveatOf(command string) string {
+	if !strings.Contains(command, " --only episode-") {
+		return ""
+	}
+	return "The failure may need more than this episode. Without --only, the command replays the whole run."
+}
+
 // NextCommand returns the next step towards a small reproduction of the run in dir, which had real
 // processes or containers. x may be nil.
 func (x *Explanation) NextCommand(dir string) string {

@@ -172,6 +172,22 @@ func TestHazardsAreUndecidedIfAFailureKeptTheRunFromCheckingForLoss(t *testing.T
 	}
 }
 
+func TestTheReplayOfOneEpisodeIsNotPromisedToFail(t *testing.T) {
+	_, run, verdict := losesInEpisodes(true)
+	wantParts(t, summaryWords(t, run, verdict), "Without --only, the command replays the whole run. next pestle replay runs/a --only episode-2")
+}
+
+func TestAnInterruptedFailureSaysHowToGetTheWholeRun(t *testing.T) {
+	_, run, verdict := losesInEpisodes(true)
+	run.Command = "pestle run orders.yaml --seed 7"
+	for _, run.Partial = range []bool{false, true} {
+		text := summaryWords(t, run, verdict)
+		if strings.Contains(text, "only a symptom. This command runs it to its end: "+run.Command) != run.Partial {
+			t.Errorf("interrupted: %t; the summary is:\n%s", run.Partial, text)
+		}
+	}
+}
+
 func TestAFailedReplayOfOneEpisodeLeadsToShrink(t *testing.T) {
 	_, run, verdict := losesInEpisodes(true)
 	run.Command, run.Shrunk = "pestle replay runs/whole --only episode-2", true

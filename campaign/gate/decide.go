@@ -134,9 +134,18 @@ type Result struct {
 	Explanation *reports.Explanation `json:"explanation,omitempty"` // for a violation, what led to it in that run
 }
 
+// Remarks returns the suspects and the hints, each as a label and its text.
+func (r Result) Remarks() [][2]string {
+	lines := r.Explanation.Lines()
+	if caveat := reports.CaveatOf(r.Next); caveat != "" {
+		lines = append(lines, [2]string{"hint", caveat})
+	}
+	return lines
+}
+
 // details returns the lines that follow a result's text, each as a label and its content.
 func (r Result) details() (lines [][2]string) {
-	for _, line := range slices.Concat([][2]string{{"cause", r.Diagnosis}}, r.Explanation.Lines(), [][2]string{{"report", r.Report}, {"next", r.Next}, {"or", r.acceptance()}}) {
+	for _, line := range slices.Concat([][2]string{{"cause", r.Diagnosis}}, r.Remarks(), [][2]string{{"report", r.Report}, {"next", r.Next}, {"or", r.acceptance()}}) {
 		if line[1] != "" {
 			lines = append(lines, line)
 		}

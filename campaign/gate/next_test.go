@@ -104,3 +104,17 @@ func TestEveryFormatExplainsAFindingAndTheDecisionStaysTheSame(t *testing.T) {
 		}
 	}
 }
+
+func TestNoFormatPromisesThatOneEpisodeFailsAlone(t *testing.T) {
+	d := Decision{Status: reports.Failed, Results: []Result{{Status: reports.Failed, Next: "pestle replay runs/a --only episode-7"}}}
+	html := func(w io.Writer, d Decision) error { return HTML(w, d, func(string) string { return "" }) }
+	for name, write := range map[string]func(io.Writer, Decision) error{"the summary": Summary, "JUnit": JUnit, "Markdown": Markdown, "HTML": html} {
+		var b strings.Builder
+		if err := write(&b, d); err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(b.String(), "may need more than this episode") {
+			t.Errorf("%s lacks the hint:\n%s", name, &b)
+		}
+	}
+}

@@ -228,7 +228,7 @@ func markdownResult(r Result) string {
 	if r.Diagnosis != "" {
 		text += ". " + page.MarkdownCell(format.UpperFirst(page.Clip(r.Diagnosis)))
 	}
-	for _, line := range r.Explanation.Lines() {
+	for _, line := range r.Remarks() {
 		text = strings.TrimSuffix(text, ".") + ". " + page.MarkdownCell(format.UpperFirst(line[0])+": "+line[1])
 	}
 	if r.Report != "" {

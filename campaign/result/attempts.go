@@ -71,7 +71,7 @@ func (a Attempt) String() string {
 	return fmt.Sprintf("%s seed %d (%s)", a.Scenario, a.Seed, how)
 }
 
-// AttemptsNote returns a sentence about the runs that were cut off or repeated, or "".
+// AttemptsNote returns a note about the runs that were cut off or repeated, or "".
 func (c Campaign) AttemptsNote() string {
 	const shown = 5
 	if len(c.Attempts) == 0 {
@@ -89,5 +89,9 @@ func (c Campaign) AttemptsNote() string {
 	if !slices.ContainsFunc(c.Attempts, failed) {
 		found = ", with no violation so far"
 	}
-	return fmt.Sprintf("%s cut off or repeated%s: %s.", format.Counted(int64(len(c.Attempts)), "run"), found, strings.Join(list, ", "))
+	note := fmt.Sprintf("%s cut off or repeated%s: %s.", format.Counted(int64(len(c.Attempts)), "run"), found, strings.Join(list, ", "))
+	if slices.ContainsFunc(c.Attempts, func(a Attempt) bool { return failed(a) && a.CutOff != "" }) {
+		note += " A failed run that was cut off may show only a symptom; pestle replay with its directory, and without --only, runs it to its end."
+	}
+	return note
 }

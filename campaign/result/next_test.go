@@ -36,6 +36,7 @@ func TestTheSummaryExplainsAFindingAsItsRunDoes(t *testing.T) {
 	for _, want := range []string{
 		"hazards tested: power-loss (failed)\n", "it exited\n            > bad file\n",
 		"cause      Redis does not start after a power loss.\nsuspect    the second blow\nhint       Sync more often.\n",
+		"hint       The failure may need more than this episode.",
 		"next       pestle replay out/runs/a --only episode-2\n",
 	} {
 		if !strings.Contains(text, want) {
@@ -53,5 +54,17 @@ func TestAFindingWithoutAnEpisodeLeadsToShrink(t *testing.T) {
 func TestASimulatedFindingKeepsItsNextCommand(t *testing.T) {
 	if text := explained(t, "sim", reports.Suspect{Episode: 2, Fault: 5}); strings.Contains(text, "--only") {
 		t.Errorf("the summary is:\n%s", text)
+	}
+}
+
+func TestAFailedRunThatWasCutOffLeadsToItsWholeReplay(t *testing.T) {
+	for attempt, want := range map[Attempt]bool{
+		{Outcome: reports.Failed, CutOff: CutByInterrupt}:       true,
+		{Outcome: reports.Inconclusive, CutOff: CutByInterrupt}: false,
+	} {
+		note := Campaign{Attempts: []Attempt{attempt}}.AttemptsNote()
+		if strings.Contains(note, "only a symptom; pestle replay") != want {
+			t.Errorf("the note is %q", note)
+		}
 	}
 }

@@ -66,6 +66,9 @@ func printSummary(w io.Writer, dir string, c Campaign, color, verbose bool) erro
 		if c.Status == reports.Inconclusive && c.Advice != "" {
 			fmt.Fprintf(&b, "hint       %s\n", reports.Wrap(format.Printable(format.UpperFirst(c.Advice))+".", len("hint       ")))
 		}
+		if caveat := reports.CaveatOf(next); caveat != "" {
+			printLabelled(&b, "%-11s", [][2]string{{"hint", caveat}})
+		}
 		fmt.Fprintf(&b, "next       %s\n", format.Printable(next))
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {

@@ -78,6 +78,7 @@ type finding struct {
 	Detail    string   // the violation in that run
 	Log       []string // the lines of a broker's log that it quotes
 	Next      string   // the command to run next, unless the page has it elsewhere
+	Caveat    string   // what that command may miss, or ""
 	Seeds     []seeds
 	MoreRuns  int64 // number of its runs that Seeds omits
 }
@@ -139,7 +140,7 @@ func render(dir string, c result.Campaign, diagnoses map[string]string) ([]byte,
 		shown.Diagnosis = cmp.Or(f.Headline(), diagnoses[f.First.Dir])
 		shown.Detail, shown.Log = reports.SplitDetail(f.First.Detail)
 		if next := c.Next(dir, f); f.Shortest.Command != next && (f.Story == nil || f.Story.Command != next) {
-			shown.Next = next
+			shown.Next, shown.Caveat = next, reports.CaveatOf(next)
 		}
 		v.Shown = append(v.Shown, shown)
 	}

@@ -149,7 +149,7 @@ func TestThePageExplainsAFindingAsItsRunDoes(t *testing.T) {
 		c.Scenarios[i].World = "docker"
 	}
 	text := pagetest.Text(string(renderPage(t, c)))
-	for _, want := range []string{"Redis loses messages.", "episode 7: a power loss", "Sync always.", "pestle replay campaign/runs/a --only episode-7"} {
+	for _, want := range []string{"Redis loses messages.", "episode 7: a power loss", "Sync always.", "pestle replay campaign/runs/a --only episode-7", "Without --only"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q", want)
 		}
