@@ -19,20 +19,15 @@ import (
 	"pestle/internal/setup"
 	"pestle/internal/worlds"
 	"pestle/reports"
+	"pestle/run/driver"
 	"pestle/scenarios"
 )
 
 // This file tells a run that was too slow for a verdict from one that was set up wrongly. Both end in
 // a timeout. But a broker that hangs or rejects its settings does not wait for a CPU.
 
-const (
-	// A broker is starved if it has waited for a CPU for this long, and for this share of the run.
-	leastStarvation = 10 * time.Second
-	starvedPercent  = 25
-
-	// busyLoad is the load average for each CPU from which a timeout of the harness is no surprise.
-	busyLoad = 4
-)
+// busyLoad is the load average for each CPU from which a timeout of the harness is no surprise.
+const busyLoad = 4
 
 // Only the text of an error leaves a container.
 var (
@@ -82,10 +77,7 @@ func starvationIn(walk func(func(*history.Event) error) error) (m machineLoad) {
 
 // describeStarvation returns a clause if a broker was starved, and otherwise "".
 func (m machineLoad) describeStarvation() string {
-	if m.starved < leastStarvation || 100*m.starved < starvedPercent*m.length {
-		return ""
-	}
-	return fmt.Sprintf("%s waited for a CPU for %.0f of %.0f s", m.broker, m.starved.Seconds(), m.length.Seconds())
+	return driver.DescribeStarvation(m.broker, m.starved, m.length)
 }
 
 // explain returns a clause if the load explains the error that ended a run, and otherwise "".

@@ -31,6 +31,7 @@ type display struct {
 	dir   string   // the directory of the run, as the user would type it; "" if the run is not kept
 	found []string // the fingerprints of the findings that have been printed; in a campaign, their lines
 	waits waitLog
+	busy  bool // the note about a busy machine has been printed
 
 	listed time.Duration // the age of the campaign when a terminal last got the lines of its runs
 }
@@ -118,6 +119,10 @@ func (d *display) findings(latest *driver.Finding, label, remark string) {
 func (d *display) progress(p driver.Progress) {
 	d.findings(p.Found, "found", "")
 	d.findings(p.Suspected, "suspected", " This may still clear in the replay. The fault does not count as passed.")
+	if p.Busy != "" && !d.busy {
+		d.busy = true
+		d.line("note: the machine is busy: %s", p.Busy)
+	}
 	if d.waits.isNews(p.Wait) {
 		d.Line("waiting    %s", describeWait(p.Wait))
 	}

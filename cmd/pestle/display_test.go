@@ -32,6 +32,17 @@ func TestTheProgressLineCountsTheFaultInProgress(t *testing.T) {
 	}
 }
 
+func TestARunSaysOnceThatTheMachineIsBusy(t *testing.T) {
+	var out strings.Builder
+	d := newRunDisplay(&out, false)
+	for _, busy := range []string{"", "broker-1 waited for a CPU for 10 of 20 s", "broker-1 waited for a CPU for 11 of 21 s"} {
+		d.progress(driver.Progress{Busy: busy})
+	}
+	if got := out.String(); got != "note: the machine is busy: broker-1 waited for a CPU for 10 of 20 s\n" {
+		t.Errorf("the output is %q", got)
+	}
+}
+
 func TestACampaignListsItsRunsAtLeastEvery30Seconds(t *testing.T) {
 	for _, terminal := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {

@@ -117,6 +117,7 @@ type Progress struct {
 	PlanTime       time.Duration // how far the chaos phase has come on the clock of the plan's fault times
 	Planned        int           // number of faults in the plan
 	Starved        time.Duration // time for which brokers have waited for a CPU, summed over the brokers
+	Busy           string        // what shows that the machine is busy, or ""; see DescribeStarvation
 	Skipped        time.Duration // idle time that has been skipped; Elapsed is real time, and does not have it
 	Failed         string        // a property that is certain to be violated, or ""
 	Found          *Finding      // the latest finding, or nil
@@ -173,8 +174,8 @@ type runner struct {
 	probing  map[string]context.CancelFunc // cancels the readiness probes of each running broker
 	stopping map[string]bool               // processes that were sent SIGTERM since their latest start
 	late     lateness
-	starved  time.Duration
-	graceful []int // the system's additional exit codes of a graceful stop
+	starved  map[string]time.Duration // for how long each broker has waited for a CPU
+	graceful []int                    // the system's additional exit codes of a graceful stop
 
 	machine   *run.Machine
 	fx        run.Effects
@@ -236,7 +237,7 @@ func Run(ctx context.Context, o Options) (out Outcome, err error) {
 func runRevealed(ctx context.Context, o Options) (Outcome, error) {
 	inside, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	l := &runner{Options: o, incarnations: map[string]int{}, callbacks: make(chan func(), 64), ctx: inside, activeFaults: map[int]faults.Fault{}, began: runclock.Real()}
+	l := &runner{Options: o, incarnations: map[string]int{}, starved: map[string]time.Duration{}, callbacks: make(chan func(), 64), ctx: inside, activeFaults: map[int]faults.Fault{}, began: runclock.Real()}
 	// A peer outside the run shows itself by the first effect, and then never sees a wrong time.
 	l.releaseClock = runclock.Hold()
 	runclock.AllowLateTimers()
@@ -443,8 +444,9 @@ func (l *runner) reportProgress() {
 	if l.Progress == nil {
 		return
 	}
-	p := Progress{Progress: l.machine.Progress(), Elapsed: runclock.RealSince(l.began), Planned: len(l.Plan.Faults), Starved: l.starved, Skipped: skipped()}
+	p := Progress{Progress: l.machine.Progress(), Elapsed: runclock.RealSince(l.began), Planned: len(l.Plan.Faults), Skipped: skipped()}
 	p.PlanTime = time.Duration(l.machine.PlanTime())
+	p.Starved, p.Busy = l.sumStarvation(p.Elapsed)
 	if !l.Plan.Demands().ChoosesFaults {
 		phases := l.Plan.Phases
 		p.Total = time.Duration(phases.WarmUpWithin + l.Plan.ExpectedChaos() + phases.DrainWithin)
@@ -501,7 +503,7 @@ func (l *runner) observe(e history.Event) {
 	l.machine.Observe(stream.Now(), e)
 	l.inspectIfStuck(e)
 	if e.What == history.NoteStarved {
-		l.starved += time.Duration(runnote.Read[runnote.Starved](&e).For)
+		l.starved[e.Target] += time.Duration(runnote.Read[runnote.Starved](&e).For)
 	}
 	if e.Ev == history.Fail || e.Ev == history.Unknown {
 		l.firstStart.refusal = e.Text

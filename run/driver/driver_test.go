@@ -111,6 +111,7 @@ func begun(t *testing.T, host Host, list ...faults.Fault) *runner {
 			Dir:  t.TempDir(), Host: host, Sink: func(*history.Event) error { return nil },
 		},
 		incarnations: map[string]int{}, callbacks: make(chan func(), 64), ctx: ctx, activeFaults: map[int]faults.Fault{}, began: runclock.Real(),
+		starved: map[string]time.Duration{},
 	}
 	if err := l.prepare(ctx); err != nil {
 		t.Fatal(err)

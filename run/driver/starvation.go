@@ -2,6 +2,7 @@ package driver
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"pestle/faults/proctree"
@@ -17,6 +18,10 @@ const (
 	// A broker that waited for less than 1/starvedShare of an interval was not starved: every
 	// machine makes a process wait a little.
 	starvedShare = 4
+
+	// The machine is busy if a broker has waited for a CPU for this long, and for this share of the run.
+	leastStarvation = 10 * time.Second
+	starvedPercent  = 25
 )
 
 // Metering is a Host that measures its processes itself, because they have no Pid here.
@@ -94,4 +99,25 @@ func starvedFor(interval, ran, waited time.Duration) time.Duration {
 		return starved
 	}
 	return 0
+}
+
+// sumStarvation returns how long all brokers have waited for a CPU, and describes the longest wait.
+func (l *runner) sumStarvation(elapsed time.Duration) (total time.Duration, busy string) {
+	slowest := ""
+	for broker, waited := range l.starved {
+		total += waited
+		if waited > l.starved[slowest] {
+			slowest = broker
+		}
+	}
+	return total, DescribeStarvation(slowest, l.starved[slowest], elapsed)
+}
+
+// DescribeStarvation returns a clause if a broker's wait for a CPU, in a run of some length, shows
+// that the machine is busy, and otherwise "".
+func DescribeStarvation(broker string, waited, length time.Duration) string {
+	if waited < leastStarvation || 100*waited < starvedPercent*length {
+		return ""
+	}
+	return fmt.Sprintf("%s waited for a CPU for %.0f of %.0f s", broker, waited.Seconds(), length.Seconds())
 }

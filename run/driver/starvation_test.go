@@ -2,8 +2,11 @@ package driver
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
+
+	"pestle/internal/runclock"
 )
 
 func TestOnlyTimeWithoutACPUIsStarvation(t *testing.T) {
@@ -51,5 +54,22 @@ func TestABrokerIsStarvedWhileItsDiskWaitsForACPU(t *testing.T) {
 		if got := starvedFor(time.Second, ran, waited); got != c.want {
 			t.Errorf("a broker that %s was starved for %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+func TestProgressNamesABusyMachineOnceOneBrokerIsStarved(t *testing.T) {
+	l := begun(t, newScripted(t))
+	var busy string
+	l.Progress = func(p Progress) { busy = p.Busy }
+	l.began = runclock.Real() - time.Minute
+	for _, broker := range []string{"broker-1", "broker-2", "broker-3"} {
+		l.observe(starvationNote(broker, 12*time.Second))
+	}
+	if l.reportProgress(); busy != "" {
+		t.Errorf("after short waits, the machine is busy: %s", busy)
+	}
+	l.observe(starvationNote("broker-2", 18*time.Second))
+	if l.reportProgress(); !strings.HasPrefix(busy, "broker-2 waited for a CPU for 30 of ") {
+		t.Errorf("after a long wait, the evidence is %q", busy)
 	}
 }

@@ -50,6 +50,7 @@ func (s *session) respond(request []byte) ([]byte, error) {
 	case kind == message.KindProgress:
 		var p driver.Progress
 		if json.Unmarshal(body, &p) == nil && s.Progress != nil {
+			p.Busy = "" // a wait for the emulated CPU says nothing about this machine
 			s.Progress(p)
 		}
 		return nil, nil
