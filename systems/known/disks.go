@@ -34,9 +34,9 @@ func logged(text string) func(sighting) bool {
 
 func natsDiskBugs() []signature {
 	bug := Bug{"nats-failed-sync", "a power loss undoes the messages that were acknowledged after a failed sync and a restart", "", "nats"}
-	trigger := []step{{kinds: "fsync-error"}, {kinds: "power-loss"}}
+	trigger := []step{{kinds: "fsync-error"}, {kinds: "kill stop"}, {kinds: "power-loss"}} // the restart must keep the page cache
 	cutItsBlock := func(s sighting) bool {
-		isSameServer := s.trigger[0].Target == s.last().Target
+		isSameServer := s.trigger[0].Target == s.last().Target && s.trigger[1].Target == s.last().Target
 		return isSameServer && logged("Critical write error: sync ")(s) && logged("past last stream sequence")(s)
 	}
 	return []signature{{

@@ -1,6 +1,7 @@
 package known
 
 import (
+	"cmp"
 	"os"
 	"regexp"
 	"slices"
@@ -19,8 +20,8 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 		{"nats-damaged-sequence", "file-damage", "comes-back/broker-absent", "Server is ready\nStarting nats-server\nStarting restore for stream"},
 		{"nats-damaged-sequence", "file-damage", "comes-back/broker-crashed", "server.(*msgBlock).indexCacheBuf(0x1)"},
 		{"nats-probe-file", "power-loss", "comes-back/broker-absent", "JetStream account '_test_17' could not be resolved"},
-		{"nats-failed-sync", "fsync-error power-loss", "no-data-loss/acked-message-lost", "Critical write error: sync 1.blk\n215 past last stream sequence of 153"},
-		{"nats-failed-sync", "fsync-error power-loss", "position-consistency/position-conflict", "Critical write error: sync 1.blk\n215 past last stream sequence of 153"},
+		{"nats-failed-sync", "fsync-error kill power-loss", "no-data-loss/acked-message-lost", "Critical write error: sync 1.blk\n215 past last stream sequence of 153"},
+		{"nats-failed-sync", "fsync-error kill power-loss", "position-consistency/position-conflict", "Critical write error: sync 1.blk\n215 past last stream sequence of 153"},
 		{"nats-7567", "partition pause power-loss", "last-value/value-stale", ""},
 		{"nats-interest-move", "reassign", "no-data-loss/requeued-message-lost", "All consumers not online"},
 		{"nats-scale-up-kill", "set-replicas kill", "comes-back/broker-absent", "catchup aborted, no leader for stream"},
@@ -62,6 +63,31 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 			spoil(&r, &second)
 			if bug, _ := r.Match([]Violation{v, second}); (bug.ID == c.id) != (name == "") {
 				t.Errorf("%s with %q matches %q", c.id, name, bug.ID)
+			}
+		}
+	}
+}
+
+func TestAFailedSyncOfNATSNeedsARestartBeforeThePowerLoss(t *testing.T) {
+	for trigger, want := range map[string]bool{
+		"fsync-error kill power-loss":          true,
+		"fsync-error stop power-loss":          true,
+		"fsync-error power-loss":               false,
+		"fsync-error power-loss power-loss":    false,
+		"kill fsync-error power-loss":          false,
+		"fsync-error power-loss kill":          false,
+		"fsync-error kill/broker-2 power-loss": false,
+	} {
+		r := Run{Target: target.Target{Kind: "nats"}, Logs: map[string]string{"broker-1": "Critical write error: sync 1.blk\n215 past last stream sequence of 153"}}
+		for i, word := range strings.Fields(trigger) {
+			kind, broker, _ := strings.Cut(word, "/")
+			at := int64(i+1) * minute
+			r.Faults = append(r.Faults, Fault{Fault: faults.Fault{Kind: faults.Kind(kind), Target: cmp.Or(broker, "broker-1")}, From: at, To: at + 1})
+		}
+		for _, property := range []string{checker.NoDataLoss, checker.PositionConsistency} {
+			bug, _ := r.Match([]Violation{{Property: property, Code: "acked-message-lost", At: 9 * minute}})
+			if (bug.ID == "nats-failed-sync") != want {
+				t.Errorf("%s after %s matches %q", property, trigger, bug.ID)
 			}
 		}
 	}
