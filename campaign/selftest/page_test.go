@@ -45,19 +45,6 @@ func TestPageCountsOnlyWhatWasMeasured(t *testing.T) {
 	}
 }
 
-func TestBlindResultsAreCountedApartAndWithinTheirBudget(t *testing.T) {
-	list := []bugs.Bug{{Name: "known"}, {Name: "quick"}, {Name: "late"}}
-	text := Record{
-		Results: []Result{{Bug: "known", Found: true}, {Bug: "late", Found: true}},
-		Blind:   Blind{CPU: 100e9, Results: []Result{{Bug: "quick", Found: true, CPU: 5e9}, {Bug: "late", Found: true, CPU: 101e9}}},
-	}.generatedText(list)
-	for _, want := range []string{"Campaigns miss 0 of the 1 ", "1 of 2 (50 %) within 100 s"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("the page lacks %q:\n%s", want, text)
-		}
-	}
-}
-
 func TestRatesPageCountsFalseAlarms(t *testing.T) {
 	list := []bugs.Bug{{Name: "a", Effect: bugs.Harmless}, {Name: "b", Effect: bugs.Harmless}, {Name: "c"}}
 	text := Record{Results: []Result{{Bug: "a", Found: true}, {Bug: "b"}, {Bug: "c", Found: true}}}.generatedText(list)

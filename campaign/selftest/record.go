@@ -19,7 +19,6 @@ type Record struct {
 	Results []Result `json:"results"` // in the order of bugs.All
 
 	Ablations []Ablation `json:"ablations,omitempty"`
-	Blind     Blind      `json:"blind,omitzero"`
 	Explored  []Result   `json:"explored,omitempty"` // results of exhaustive searches, by name
 }
 
