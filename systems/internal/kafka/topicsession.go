@@ -162,7 +162,9 @@ func (t topicSession) create(ctx context.Context, replicas int) error {
 	if err := t.system.unregisterRemoved(ctx, t.node); err != nil {
 		return refusal(err)
 	}
-	configs := map[string]string{"compression.type": t.Settings["compression"], "segment.index.bytes": "65536"}
+	// The index keeps the brokers' size. With a smaller one, Kafka 4.4.0 can fail to start, for a setting that
+	// neither the user nor the seed has chosen.
+	configs := map[string]string{"compression.type": t.Settings["compression"]}
 	if t.Settings["cleanup"] == "compact" {
 		configs["cleanup.policy"] = "compact,delete" // Kafka trims no topic that is only compacted
 		configs["min.cleanable.dirty.ratio"] = "0.01"
