@@ -4,12 +4,9 @@ import (
 	_ "embed"
 	"fmt"
 	"os"
-	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"text/template"
-	"time"
 
 	"pestle/internal/buildinfo"
 )
@@ -26,20 +23,18 @@ var pageTemplate string
 
 // page is the data of that template.
 type page struct {
-	Version, Machine string
-	Ways             []pageWay
-	Rows             []pageRow
-	Counts           map[string]int // of the cells, by outcome
-	Wrong, NotRun    int
-	Unplanted        int      // the cells without a broker
-	Remarks          []string // about the cells that are known or wrong
-	Impossible       []string // the reasons for the cells that cannot exist
-	CPU              time.Duration
+	Version       string
+	Ways          []pageWay
+	Rows          []pageRow
+	Counts        map[string]int // of the cells, by outcome
+	Wrong, NotRun int
+	Unplanted     int      // the cells without a broker
+	Remarks       []string // about the cells that are known or wrong
+	Impossible    []string // the reasons for the cells that cannot exist
 }
 
 type pageWay struct {
 	Name, Method string
-	CPU          time.Duration
 }
 
 type pageRow struct {
@@ -74,14 +69,14 @@ func withTable(page, table string) (string, error) {
 }
 
 func renderPage(load func(cell) (*result, error)) (string, error) {
-	p := page{Version: buildinfo.This().Version, Machine: describeMachine(), Counts: map[string]int{}}
+	p := page{Version: buildinfo.This().Version, Counts: map[string]int{}}
 	for _, w := range ways {
 		p.Ways = append(p.Ways, pageWay{Name: w.name, Method: w.method})
 	}
 	for _, r := range rows {
 		shown := pageRow{Name: r.name, Group: r.group, About: r.about, Hazard: r.hazard, Brokers: r.describeBrokers()}
-		for i, w := range ways {
-			text, err := p.addCell(cell{r, w}, &p.Ways[i], load)
+		for _, w := range ways {
+			text, err := p.addCell(cell{r, w}, load)
 			if err != nil {
 				return "", err
 			}
@@ -95,7 +90,7 @@ func renderPage(load func(cell) (*result, error)) (string, error) {
 }
 
 // addCell counts a cell, and returns its text.
-func (p *page) addCell(c cell, column *pageWay, load func(cell) (*result, error)) (string, error) {
+func (p *page) addCell(c cell, load func(cell) (*result, error)) (string, error) {
 	if why := c.whyImpossible(); why != "" {
 		if !slices.Contains(p.Impossible, why) {
 			p.Impossible = append(p.Impossible, why)
@@ -114,8 +109,6 @@ func (p *page) addCell(c cell, column *pageWay, load func(cell) (*result, error)
 		p.NotRun++
 		return "not run", nil
 	}
-	p.CPU += r.CPU
-	column.CPU += r.CPU
 	got, why := c.judge(r.observation)
 	p.Counts[string(got)]++
 	if !got.isRight() {
@@ -146,13 +139,4 @@ func (r row) describeBrokers() string {
 		return fmt.Sprintf("%s, %d nodes", strings.Join(names, "; "), r.nodes)
 	}
 	return strings.Join(names, "; ")
-}
-
-func describeMachine() string {
-	info, _ := os.ReadFile("/proc/cpuinfo") // without it, the page has only the number of cores
-	machine := fmt.Sprint(runtime.NumCPU(), " cores")
-	if model := regexp.MustCompile(`model name\s*: (.*)`).FindSubmatch(info); model != nil {
-		machine += fmt.Sprintf(" (%s)", regexp.MustCompile(` Process\w+`).ReplaceAll(model[1], nil))
-	}
-	return machine
 }
