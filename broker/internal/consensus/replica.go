@@ -386,7 +386,8 @@ func (c *Consensus) nextRecord(p *unplaced) (journal.Record, bool) {
 		return uncopied(replica.ToRecord(p.replica.ID, p.Entries[i])), true
 	}
 	if i == len(p.Entries) && p.Hard != nil {
-		return c.hardRecord(p.replica, *p.Hard, p.replica.Applied), true
+		// The append may have waited while a later term committed entries. A restart must not find those under an earlier term.
+		return c.hardRecord(p.replica, p.replica.Log.Hard, p.replica.Applied), true
 	}
 	return journal.Record{}, false
 }
