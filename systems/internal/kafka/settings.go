@@ -70,7 +70,6 @@ func (s *System) topicConfig(defaults target.Properties) []kafka.ConfigEntry {
 	if s.Settings["cleanup"] == "compact" { // compact within seconds; the defaults take days
 		set("cleanup.policy", "compact")
 		set("segment.ms", "3000")
-		set("segment.index.bytes", "65536")
 		set("min.cleanable.dirty.ratio", "0.001")
 		set("delete.retention.ms", "500")
 	}

@@ -32,7 +32,6 @@ func (s *System) CreateStore(ctx context.Context, n systems.Node, store string) 
 			{Name: "cleanup.policy", Value: kmsg.StringPtr("compact")},
 			{Name: "min.cleanable.dirty.ratio", Value: kmsg.StringPtr("0.01")},
 			{Name: "segment.ms", Value: kmsg.StringPtr("3000")},
-			{Name: "segment.index.bytes", Value: kmsg.StringPtr("65536")},
 		},
 	}}
 	response, err := ask[*kmsg.CreateTopicsResponse](ctx, s.direct(), n.TCP, 7, request)
