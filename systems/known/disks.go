@@ -2,6 +2,7 @@ package known
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"pestle/faults"
@@ -34,10 +35,13 @@ func logged(text string) func(sighting) bool {
 
 func natsDiskBugs() []signature {
 	bug := Bug{"nats-failed-sync", "a power loss undoes the messages that were acknowledged after a failed sync and a restart", "", "nats"}
-	trigger := []step{{kinds: "fsync-error"}, {kinds: "kill stop"}, {kinds: "power-loss"}} // the restart must keep the page cache
+	trigger := []step{{kinds: "fsync-error"}, {kinds: "kill stop"}, {kinds: "power-loss"}}
 	cutItsBlock := func(s sighting) bool {
 		isSameServer := s.trigger[0].Target == s.last().Target && s.trigger[1].Target == s.last().Target
-		return isSameServer && logged("Critical write error: sync ")(s) && logged("past last stream sequence")(s)
+		keptCache := !slices.ContainsFunc(s.Faults, func(f Fault) bool {
+			return f.Kind == faults.PowerLoss && f.Target == s.last().Target && s.trigger[0].From < f.From && f.From < s.trigger[1].From
+		})
+		return isSameServer && keptCache && logged("Critical write error: sync ")(s) && logged("past last stream sequence")(s)
 	}
 	return []signature{{
 		Bug: bug, system: "nats", trigger: trigger, causes: lost,

@@ -70,13 +70,14 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 
 func TestAFailedSyncOfNATSNeedsARestartBeforeThePowerLoss(t *testing.T) {
 	for trigger, want := range map[string]bool{
-		"fsync-error kill power-loss":          true,
-		"fsync-error stop power-loss":          true,
-		"fsync-error power-loss":               false,
-		"fsync-error power-loss power-loss":    false,
-		"kill fsync-error power-loss":          false,
-		"fsync-error power-loss kill":          false,
-		"fsync-error kill/broker-2 power-loss": false,
+		"fsync-error kill power-loss":            true,
+		"fsync-error stop power-loss":            true,
+		"fsync-error power-loss":                 false,
+		"fsync-error power-loss power-loss":      false,
+		"fsync-error power-loss kill power-loss": false,
+		"kill fsync-error power-loss":            false,
+		"fsync-error power-loss kill":            false,
+		"fsync-error kill/broker-2 power-loss":   false,
 	} {
 		r := Run{Target: target.Target{Kind: "nats"}, Logs: map[string]string{"broker-1": "Critical write error: sync 1.blk\n215 past last stream sequence of 153"}}
 		for i, word := range strings.Fields(trigger) {
