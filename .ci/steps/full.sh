@@ -52,31 +52,34 @@ first_seed() {
 	echo $((16#${commit:0:7} * 1000 + PESTLE_CI_SEED))
 }
 
-# search NAME SEEDS SHARE [FLAG...] runs a simulated campaign. In a few seeds the faults meet nothing, so the
+# search NAME SEEDS SHARE runs a simulated campaign. In a few seeds the faults meet nothing, so the
 # gate decides: no run may fail, and at most that share may be inconclusive.
 search() {
 	local name=$1 seeds=$2 share=$3 code=0 first
 	first=$(first_seed)
 	echo "$name: seeds $first to $((first + seeds - 1))"
 	timeout --foreground --kill-after 30 "$run_limit" \
-		"$pestle" campaign "scenarios/$name.yaml" --world sim --seeds "$seeds" --from "$first" --out "$tmp/$name" "${@:4}" </dev/null || code=$?
+		"$pestle" campaign "scenarios/$name.yaml" --world sim --seeds "$seeds" --from "$first" --out "$tmp/$name" </dev/null || code=$?
 	((code == 0 || code == 3)) || return "$code"
+	gate_search 0 "$name" "$share"
+}
+
+# gate_search CODE NAME SHARE fails unless the gate of a search ends with that exit code.
+gate_search() {
+	local code=$1 name=$2 share=$3
 	echo "targets: [{kind: pestle, seeds: 1, max_inconclusive: $share, hazards: [node-crash], accept: [node-crash], properties: [no-data-loss]}]" >"$tmp/search.yaml"
-	expect 0 "$pestle" gate --policy "$tmp/search.yaml" "$tmp/$name" --out "$tmp/$name-gate"
+	expect "$code" "$pestle" gate --policy "$tmp/search.yaml" "$tmp/$name" --out "$tmp/$name-gate"
 }
 
 step campaigns 'simulated campaigns: 200 seeds of hunt, 100 of swarm, 60 of everything, 5 of each other scenario; the commit chooses the seeds'
 step_campaigns() {
-	local file name first code=0 run_limit=2400
+	local file name first run_limit=2400
 	need_pestle
 	first=$(first_seed)
 	echo "the seeds begin at $first, which follows from the commit $(git rev-parse --short HEAD) and PESTLE_CI_SEED=$PESTLE_CI_SEED"
-	# The share of inconclusive runs must not excuse a violation.
-	search first-light 5 100% --set target.durability=memory --shrink 0 || code=$?
-	if ((code != 1)); then
-		echo "the search of an unsafe broker ended with exit code $code, want 1" >&2
-		return 1
-	fi
+	# No share of inconclusive runs may excuse a violation.
+	expect 1 "$pestle" campaign first-light --world sim --seeds 5 --set target.durability=memory --shrink 0 --out "$tmp/unsafe"
+	gate_search 1 unsafe 100%
 	search hunt 200 5%
 	search swarm 100 5%
 	search everything 60 5%
