@@ -78,7 +78,7 @@ step_campaigns() {
 	first=$(first_seed)
 	echo "the seeds begin at $first, which follows from the commit $(git rev-parse --short HEAD) and PESTLE_CI_SEED=$PESTLE_CI_SEED"
 	# No share of inconclusive runs may excuse a violation.
-	expect 1 "$pestle" campaign first-light --world sim --seeds 5 --set target.durability=memory --shrink 0 --out "$tmp/unsafe"
+	expect 1 "$pestle" campaign first-light --world sim --seeds 5 --set target.durability=memory --out "$tmp/unsafe"
 	gate_search 1 unsafe 100%
 	search hunt 200 5%
 	search swarm 100 5%
