@@ -2,11 +2,10 @@
 # The steps that every change must pass, after the static checks. They search no seeds, and
 # use no more of another broker than its basic guarantees. .ci/steps/full.sh has the rest.
 
-step build 'compile every package and the program'
+step build 'build the program; the step test compiles all other packages'
 step_build() {
 	need_pestle
 	go version
-	with_less_gc go build ./...
 	"$pestle" version
 }
 
