@@ -117,7 +117,7 @@ type Progress struct {
 	PlanTime       time.Duration // how far the chaos phase has come on the clock of the plan's fault times
 	Planned        int           // number of faults in the plan
 	Starved        time.Duration // time for which brokers have waited for a CPU, summed over the brokers
-	Busy           string        // what shows that the machine is busy, or ""; see DescribeStarvation
+	Busy           string        // the evidence that the machine is busy, or ""; see DescribeStarvation
 	Skipped        time.Duration // idle time that has been skipped; Elapsed is real time, and does not have it
 	Failed         string        // a property that is certain to be violated, or ""
 	Found          *Finding      // the latest finding, or nil

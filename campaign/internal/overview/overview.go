@@ -78,7 +78,7 @@ type finding struct {
 	Detail    string   // the violation in that run
 	Log       []string // the lines of a broker's log that it quotes
 	Next      string   // the command to run next, unless the page has it elsewhere
-	Caveat    string   // what that command may miss, or ""
+	Caveat    string   // a hint that this command may not reproduce the failure, or ""
 	Seeds     []seeds
 	MoreRuns  int64 // number of its runs that Seeds omits
 }
