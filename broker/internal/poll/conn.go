@@ -48,14 +48,14 @@ func Leave(sock net.Conn, consume func(data []byte) int, resume func()) (lent bo
 	return tryLoan(sock, consume, func() { go resume() })
 }
 
+// lender is a Conn, a TLS, or a type that embeds one of them.
+type lender interface {
+	lend(consume func([]byte) int, returned func()) bool
+}
+
 func tryLoan(sock net.Conn, consume func([]byte) int, returned func()) bool {
-	switch c := sock.(type) {
-	case *Conn:
-		return c.lend(consume, returned)
-	case *TLS:
-		return c.lend(consume, returned)
-	}
-	return false
+	c, ok := sock.(lender)
+	return ok && c.lend(consume, returned)
 }
 
 func (c *Conn) lend(consume func([]byte) int, returned func()) bool {

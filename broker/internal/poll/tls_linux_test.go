@@ -94,3 +94,13 @@ func TestAWriteContinuesAnIncompleteTry(t *testing.T) {
 		t.Errorf("%d bytes arrived of %d blocks, and then %v", len(got), count, err)
 	}
 }
+
+// The links between nodes embed a TLS. Without a loan they still work, but take more CPU time.
+func TestAConnectionThatEmbedsTLSCanBeLent(t *testing.T) {
+	p := newPoller(t)
+	near, _, _ := connectTLS(t, p)
+	link := struct{ *TLS }{near}
+	if !Leave(link, all, func() {}) || !lent(p, near.Conn) {
+		t.Error("the poller did not get the connection")
+	}
+}
