@@ -2,10 +2,11 @@
 # The steps that every change must pass, after the static checks. They search no seeds, and
 # use no more of another broker than its basic guarantees. .ci/steps/full.sh has the rest.
 
-step build 'build the program; the step test compiles all other packages'
+step build 'compile every package and the program'
 step_build() {
 	need_pestle
 	go version
+	with_less_gc go build ./...
 	"$pestle" version
 }
 
