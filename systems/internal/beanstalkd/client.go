@@ -62,7 +62,8 @@ func (l *link) do(ctx context.Context, call func(*beanstalk.Conn) error) error {
 	if err = l.SetDeadline(until); err == nil {
 		err = call(l.client)
 	}
-	if err != nil && !isServerResponse(err) { // close, or a late response would be matched to the next call
+	answered := err == nil || isServerResponse(err) || errors.Is(err, beanstalk.ErrInternal)
+	if !answered { // close, or a late response would be matched to the next call
 		l.broken = err
 		l.Close()
 	}
@@ -72,8 +73,8 @@ func (l *link) do(ctx context.Context, call func(*beanstalk.Conn) error) error {
 // putRejections are the server responses that mean a put stored nothing.
 var putRejections = []error{beanstalk.ErrDraining, beanstalk.ErrJobTooBig, beanstalk.ErrOOM}
 
-// isServerResponse reports whether err is an error response from the server rather than a
-// connection failure.
+// isServerResponse reports whether err is a response that says that the call had no effect. After an
+// internal error or a connection failure, the effect is unknown.
 func isServerResponse(err error) bool {
 	is := func(one error) bool { return errors.Is(err, one) }
 	return slices.ContainsFunc(putRejections, is) || is(beanstalk.ErrTimeout) || is(beanstalk.ErrDeadline) || is(beanstalk.ErrNotFound)

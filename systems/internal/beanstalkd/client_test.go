@@ -1,11 +1,14 @@
 package beanstalkd
 
 import (
+	"errors"
 	"net"
 	"net/textproto"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/beanstalkd/go-beanstalk"
 
 	"pestle/history/stream"
 	"pestle/workload"
@@ -18,6 +21,7 @@ func TestOutcomes(t *testing.T) {
 		"INSERTED 1, INSERTED 2": workload.EvAck,
 		"DRAINING":               workload.EvFail,
 		"JOB_TOO_BIG":            workload.EvFail,
+		"INTERNAL_ERROR":         workload.EvUnknown,
 		"INSERTED 1, DRAINING":   workload.EvUnknown,
 		"INSERTED 1, BURIED 2":   workload.EvUnknown, // a buried job exists only in memory
 		"INSERTED 1":             workload.EvUnknown, // the connection drops before the second response
@@ -39,6 +43,27 @@ func TestOutcomes(t *testing.T) {
 				return
 			}
 		})
+	}
+}
+
+// While a disk fails, every answer must reach the server, or the run would test only the first.
+func TestARequeueIsSentAfterAFailedFinish(t *testing.T) {
+	near, far := net.Pipe()
+	defer near.Close()
+	go func() {
+		defer far.Close()
+		server := textproto.NewConn(far)
+		for _, response := range []string{"INTERNAL_ERROR", "RELEASED"} {
+			_, _ = server.ReadLine()
+			_ = server.PrintfLine("%s", response)
+		}
+	}()
+	l := &link{Conn: near, client: beanstalk.NewConn(near)}
+	if err := l.answer(t.Context(), 1, workload.Effect{Kind: workload.FxFinish}); !errors.Is(err, beanstalk.ErrInternal) {
+		t.Errorf("the finish gave %v, want the server's error", err)
+	}
+	if err := l.answer(t.Context(), 2, workload.Effect{Kind: workload.FxRequeue}); err != nil {
+		t.Errorf("the requeue gave %v", err)
 	}
 }
 
