@@ -185,14 +185,6 @@
 // with its dead letters, and stop its nodes. Give its number to a new cluster only after the
 // consumers have forgotten its IDs.
 //
-// # Through release 0.9.0
-//
-// A rolling upgrade from an older release goes through 0.9.0, and so does a rolling return to one. For
-// that step, follow docs/broker/upgrade.md of 0.9.0. Nodes up to 0.3.0 lack /livez, /readyz and
-// /can-stop, so change the Kubernetes manifest together with the image. A node of 0.2.0 also has no
-// TLS, answers no lookups, cannot take a backup, and dials only the addresses with which its cluster
-// was created.
-//
 // # Below the highest feature level
 //
 // If one of five initial nodes has not started yet, a new cluster works at level 1 until that node

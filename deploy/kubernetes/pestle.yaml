@@ -156,7 +156,7 @@ spec:
                   matchLabels: {app.kubernetes.io/name: pestle}
       containers:
         - name: pestled
-          image: pestle:0.10.0-dev
+          image: pestle:0.11.0-dev
           command: [/pestled]
           args:
             - broker

@@ -12,7 +12,7 @@ import (
 
 // sourceVersion is the version of this source tree. CHANGELOG.md lists what it
 // contains, and .ci/release reads this line.
-const sourceVersion = "0.10.0-dev"
+const sourceVersion = "0.11.0-dev"
 
 // .ci/release sets these with the linker's -X flag. They take precedence over
 // what the go command records, which is nothing under -buildvcs=false.

@@ -10,7 +10,8 @@
 // The recorder builds a release once, from the commit in the table of CHANGELOG.md. Only
 // TestRollingUpgrade needs the git history. testdata/releases/NUMBER has the stored data:
 //
-//	stored.tar    run, campaign, schedule and broker directories, a pack and history.db
+//	stored.tar    run, campaign, schedule and broker directories, a pack and history.db; among the
+//	              runs are a twin, a configuration file and a secret
 //	causes.tar    for each cause of a violation, its fingerprint and a history that shows it
 //	files.tar     the data directories of a cluster that used every feature, its backups, an access
 //	              file, topics files, and programs that use a system file and the client libraries
@@ -34,12 +35,12 @@
 // useFeatures use it.
 //
 // The suite only plans most scenarios for Docker and for other systems. It does not cover the replay
-// of a vm or Compose run, the flags of the chaos build, or the client protocol's kept request and
+// of a vm or Compose run, the flags of pestle chaos-broker, or the client protocol's kept request and
 // events. broker/internal/released opens further old data directories, and the go-nsq suite covers
 // the wire protocol.
 //
-// To add a release, give it a row in the table of CHANGELOG.md, record it as root, and empty
-// the list of breaks. The checks need Python 3.15 or later and Docker Compose.
+// To add a release, give it a row in the table of CHANGELOG.md, record it as root with nats-server
+// installed, and empty the list of breaks. The checks need Python 3.15 or later and Docker Compose.
 //
 // Code that reads what an earlier release wrote of a run or a campaign belongs in the old_*.go
 // files of campaign/stored. A history line gets its missing fields in history.ParseLine.

@@ -40,7 +40,15 @@ var recordedRuns = []struct {
 	// The broker's flag keeps pestle shrink from moving the search into the simulator.
 	{"run episodes.yaml --world process --set target.durability=memory --set target.flags=[--max-rdy-count=2400] --out process-episodes-fail", fail},
 	{"shrink process-episodes-fail --within 1m --out " + shrunkRun, pass},
+	{"run config.yaml --out " + configRun, pass},
+	{"run application.yaml --set application.env.DB_PASSWORD=" + recordedSecret + " --out " + secretRun, pass},
 }
+
+const (
+	configRun      = "process-config" // has an owner's configuration file
+	secretRun      = "process-secret" // has recordedSecret in its secrets.json
+	recordedSecret = "recorded-4711-password"
+)
 
 // shrunkRun is what pestle shrink made of a run of episodes with real processes.
 const shrunkRun = "process-shrunk"
@@ -77,6 +85,7 @@ func Record(source, testdata, name, base, scratch string, progress func(step str
 	}{
 		{"running its commands and servers", func() error { return recordManual(p, scratch, manual) }},
 		{"running real processes", func() error { return recordRuns(p, stored) }},
+		{"copying an owner's stream", func() error { return recordTwin(p, scratch, stored) }},
 		{"writing and reading a cluster's data and the configuration files", func() error { return recordFiles(p, scratch, stored, out) }},
 		{"collecting the causes of violations", func() error { return recordCauses(p, scratch, out) }},
 	} {

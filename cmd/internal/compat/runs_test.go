@@ -101,9 +101,9 @@ func (r *release) checkStandardReplay(t *testing.T) {
 }
 
 // replayService replays a run of a service. The plan names the directory in which the service was
-// recorded, so the test puts the present one there.
-func (r *release) replayService(t *testing.T, run string, codes ...int) {
-	dir := r.unpack(t, storedPart)
+// recorded, so the test puts the present one there. It returns that directory.
+func (r *release) replayService(t *testing.T, run string, codes ...int) (dir string) {
+	dir = r.unpack(t, storedPart)
 	file := filepath.Join(dir, run, "plan.json")
 	recorded := readJSON[struct {
 		Workload struct{ Application struct{ Dir string } }
@@ -112,6 +112,7 @@ func (r *release) replayService(t *testing.T, run string, codes ...int) {
 		t.Fatal(err)
 	}
 	r.run(dir, "replay "+run+" --out replayed", codes...)
+	return dir
 }
 
 // checkImage reads the records of a vm run as a replay does. A replay itself would need QEMU, and
@@ -170,7 +171,7 @@ func (r *release) compareJSON(t *testing.T, key string, stored, read []byte) {
 // repeats it first. The small CPU budget then stops the search. The runs of earlier releases are
 // shrunk only at full size, because so many processes at once would starve each other.
 func (r *release) checkProcessShrink(t *testing.T) {
-	const latestWithThisRun = "0.9.0"
+	const latestWithThisRun = "0.10.0"
 	if r.name != latestWithThisRun {
 		testsize.Full(t)
 	}
