@@ -28,7 +28,7 @@ func (g *commandEnv) noteInstances(ctx context.Context) error {
 			if api(broker).Get(ctx, "/info", nil, &info) != nil {
 				return // an unreachable broker is expected under faults
 			}
-			started := cmp.Or(info.StartTimeNS, info.StartTime) // earlier releases and nsqd report only seconds
+			started := cmp.Or(info.StartTimeNS, info.StartTime) // nsqd reports only seconds
 			mu.Lock()
 			defer mu.Unlock()
 			now := stream.Now()

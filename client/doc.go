@@ -313,6 +313,6 @@
 //
 // A missing feature gives errors.ErrUnsupported, except that a context's trace is left out, and
 // that Consume retries a message that it cannot reject or postpone. A cluster at feature level 1,
-// or of a release before 0.9.0, is not supported. The client has no compression and no atomic
+// or of a release before 0.10.0, is not supported. The client has no compression and no atomic
 // batches, and receives messages of up to 64 MiB.
 package client

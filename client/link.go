@@ -106,7 +106,7 @@ func (l *link) visit(ctx context.Context) (worked bool, err error) {
 	}
 	defer conn.Close()
 	if conn.IsPestle() && !conn.Server.Capabilities.Has(nsq.AllCapabilities) {
-		return false, unsupported(conn, "the protocol of release 0.9.0; upgrade it")
+		return false, unsupported(conn, "the protocol of release 0.10.0; upgrade it")
 	}
 	l.enter(Ready, nil)
 	if l.topic != "" {

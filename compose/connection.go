@@ -30,7 +30,7 @@ func (c *connection) open(ctx context.Context, o Options) (err error) {
 	if c.program != "" {
 		return nil
 	}
-	c.program, err = program.Find(ctx, program.Wanted{Arch: c.engine.Facts().Architecture, Progress: o.progress(), Plain: true})
+	c.program, err = program.Find(ctx, program.Wanted{Arch: c.engine.Facts().Architecture, Progress: o.progress()})
 	return err
 }
 

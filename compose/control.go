@@ -100,14 +100,11 @@ func (t *activeFaults) ifActive(ref int, do func() error) error {
 // withControlPort returns the command of a process, changed so that Pestle's broker opens its
 // control port if the run needs that.
 func (g *podGroup) withControlPort(p scenarios.Process, command systems.Command) systems.Command {
-	needed := g.chaosBuild || needsControlPort(g.layout.Plan)
-	if p.Role != faults.Broker || !needed {
+	if p.Role != faults.Broker || !needsControlPort(g.layout.Plan) {
 		return command
 	}
 	command.Args = append(slices.Clone(command.Args), "--chaos-address="+controlAddress().String())
-	if g.layout.Plan.Target.Program == "" { // any other program has the chaos tag, and may be of an older release
-		command.Args[1] = control.BrokerCommand
-	}
+	command.Args[1] = control.BrokerCommand
 	return command
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"pestle/compose/program"
 	"pestle/run/driver"
-	"pestle/scenarios"
 )
 
 // Options configures a Host.
@@ -55,7 +54,6 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 		}
 	}
 	h.layout = l
-	h.chaosBuild = scenarios.Own(l.Plan.Target) && program.Unfit(h.connection.program, h.engine.Facts().Architecture) == nil
 	if err := h.createShared(ctx); err != nil {
 		return err
 	}

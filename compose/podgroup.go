@@ -34,7 +34,6 @@ type podGroup struct {
 	redeployer *redeployer // nil without a project
 	disks      *diskSet
 	evidence   *eventLog
-	chaosBuild bool // the brokers can inject disk, clock and power faults, even if the plan has none
 
 	clients *pod // the supervisor of the clients that need no pod of their own; nil if there are none
 

@@ -14,10 +14,10 @@ step_long_compat() {
 	PESTLE_TEST_FULL=1 step_compat
 }
 
-step chaos-build 'the broker that injects faults into itself, and the build pestle-chaos'
-step_chaos_build() {
+step chaos-broker 'the broker that injects faults into itself'
+step_chaos_broker() {
 	need_test_tools
-	PESTLE_TEST_FULL=1 go test -count 1 -tags chaos -run Chaos ./cmd/pestle
+	PESTLE_TEST_FULL=1 go test -count 1 -run Chaos ./cmd/pestle
 }
 
 # remaining_packages includes packages that start no goroutine, because their tests or libraries may.

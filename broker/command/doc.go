@@ -221,8 +221,6 @@
 //   - The connection of a message that crashes its consumers may hold messages of other
 //     partitions.
 //   - Only dead, expired and deleted messages are counted as removed.
-//   - A publish that a leader of 0.9.0 refuses for a full disk has the code REFUSED instead of
-//     DISK_FULL on upgraded nodes.
 //
 // At level 3:
 //

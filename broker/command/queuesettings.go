@@ -91,18 +91,6 @@ func (values settingValues) withoutNSQRetries() settingValues {
 	return rest
 }
 
-// withKeepUnfinished returns retention limits in which keep_unfinished has the given value, if
-// it applies and is missing. Up to release 0.9.0, a broker takes a missing key for false, and
-// leaves it out of a response if it is false.
-func (values settingValues) withKeepUnfinished(keep bool) settingValues {
-	if values[keepUnfinished] != nil || !values.retains() {
-		return values
-	}
-	explicit := maps.Clone(values)
-	explicit[keepUnfinished] = json.RawMessage(strconv.FormatBool(keep))
-	return explicit
-}
-
 func (k settingKey) flag() string { return strings.ReplaceAll(k.name, "_", "-") }
 
 // encode converts a value as the user wrote it to JSON. Text that is not of the key's type
@@ -153,7 +141,7 @@ func (s queueSetting) request(cmd *cobra.Command, node *clusterNode, r brokerapi
 	if shown.Deduplication != nil {
 		return shown.Deduplication, body, err
 	}
-	return shown.Retention.withKeepUnfinished(false), body, err
+	return shown.Retention, body, err
 }
 
 // command completes a command that shows, changes or removes the setting.
@@ -226,7 +214,6 @@ func (s queueSetting) withFlags(cmd *cobra.Command, current settingValues) (valu
 		if !without.retains() {
 			return without, changed
 		}
-		return values.withKeepUnfinished(true), changed
 	}
 	return values, changed
 }

@@ -67,9 +67,6 @@ func encodeTopics(file form.Values) ([]byte, error) {
 					values[k.name] = k.encode(file.Text(path + "." + k.name))
 				}
 			}
-			if s.path == retentionPath {
-				values = values.withKeepUnfinished(true)
-			}
 			object[s.name] = values
 		}
 		return object

@@ -209,8 +209,7 @@
 //
 // Refusals. A leader that refuses a forwarded proposal sends a cause, from which the follower
 // chooses the client's error code: 1 is a full disk, and any other number gives REFUSED. The text
-// is only for people. A node sends this form at every level. Up to level 2, a leader of 0.9.0
-// sends only the text.
+// is only for people. A node sends this form at every level.
 //
 // # Level 4
 //

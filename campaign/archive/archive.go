@@ -41,7 +41,7 @@ CREATE TABLE run (
 	at         INTEGER NOT NULL,  -- time of the run in Unix seconds; 0 if unknown
 	version    TEXT NOT NULL,     -- version of the system under test
 	not_passed TEXT NOT NULL,     -- JSON object with the status of each property that did not pass
-	recovery   INTEGER NOT NULL,  -- only earlier releases read this column and the next; see the table figures
+	recovery   INTEGER NOT NULL,  -- this column and the next are unused, and 0 in new rows; see the table figures
 	latency    INTEGER NOT NULL,
 	PRIMARY KEY (campaign, scenario, seed)
 ) WITHOUT ROWID;
@@ -59,8 +59,7 @@ CREATE TABLE met ( -- the findings of each failed run
 ) WITHOUT ROWID;
 `
 
-// optionalTables hold what earlier releases did not record. Those releases ignore them and can
-// still use the file, so a campaign may have no row in origin.
+// optionalTables hold what earlier releases did not record, so a campaign may have no row in them.
 const optionalTables = `
 CREATE TABLE IF NOT EXISTS origin (
 	campaign INTEGER PRIMARY KEY REFERENCES campaign,

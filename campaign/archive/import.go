@@ -154,7 +154,7 @@ func (t importedDir) write(tx *sql.Tx, dir, stamp string) error {
 	if err := t.writeTested(tx, id); err != nil {
 		return err
 	}
-	run, err := tx.Prepare("INSERT OR REPLACE INTO run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)") // closed when the transaction ends
+	run, err := tx.Prepare("INSERT OR REPLACE INTO run VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0)") // closed when the transaction ends
 	if err != nil {
 		return err
 	}
@@ -163,12 +163,7 @@ func (t importedDir) write(tx *sql.Tx, dir, stamp string) error {
 		if err != nil {
 			return err
 		}
-		recovery := int64(0)
-		if r.Recovery != nil {
-			recovery = r.Recovery.Took
-		}
-		if _, err := run.Exec(id, r.Scenario, int64(r.Seed), t.world[r.Scenario], string(r.Outcome), r.PlanHash, r.At, r.Version,
-			string(notPassed), recovery, r.Latency); err != nil {
+		if _, err := run.Exec(id, r.Scenario, int64(r.Seed), t.world[r.Scenario], string(r.Outcome), r.PlanHash, r.At, r.Version, string(notPassed)); err != nil {
 			return err
 		}
 	}

@@ -326,8 +326,7 @@ func (a *Archive) runs(l Line, campaign int64) ([]run, error) {
 }
 
 // currentFingerprints splits a stored list of failure fingerprints, and translates those
-// written by earlier releases to their current values. The database is not updated, so that
-// those releases can still use it.
+// written by earlier releases to their current values.
 func currentFingerprints(stored string) []string {
 	var list []string
 	for name := range strings.SplitSeq(stored, ",") {

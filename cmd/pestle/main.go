@@ -49,7 +49,7 @@ faults, and checks every message. It includes a replicated broker of its own.`,
 		workloadCommand(), stopFaultsCommand(), antithesisCommand(), agentCommand(), chaosBrokerCommand(), hogCommand(), vmGuestCommand(), inContainerCommand(), payDebtsCommand(),
 		doctorCommand(), downCommand(), benchCommand(), exploreCommand(), exploreWorkerCommand(), selftestCommand(), systemsCommand(), linuxOnly(trackRecordCommand()), versionCommand())
 	cli.StopOnHangup(root.Commands()...)
-	root.AddCommand(command.Commands(brokerMachine())...)
+	root.AddCommand(command.Commands(command.RealMachine{})...)
 	command.AddNeeds(root)
 	addVersionFlag(root)
 	cli.AddHelpCommand(root)

@@ -11,8 +11,8 @@ import (
 	"runtime"
 )
 
-// companionName is the name of the Linux binary built with the "chaos" tag in releases. It
-// ships beside the ordinary binary, which may be built for another system than the engine.
+// companionName is the name of the Linux binary for the containers. A release
+// ships it beside the ordinary binary, which may be built for another system than the engine.
 const companionName = "pestle-chaos"
 
 var errNoCompanion = errors.New("no " + companionName + " binary is installed next to this binary")

@@ -17,7 +17,7 @@ func TestCompanionOfARelease(t *testing.T) {
 		t.Skip("the companion is a Linux program")
 	}
 	// The small program prints nothing on standard output, so its version is "".
-	built := compile(t, write(t), []string{"CGO_ENABLED=0"}, "-tags=chaos")
+	built := compile(t, write(t), []string{"CGO_ENABLED=0"})
 	for _, c := range []struct{ name, place, version, failure string }{
 		{name: "archive", place: "bin/pestle-chaos"},
 		{name: "Debian package", place: "libexec/pestle/pestle-chaos"},

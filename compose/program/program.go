@@ -5,7 +5,7 @@
 // with it is used. Failing that, a binary is built from the module's source, if available;
 // the Go build cache makes this quick when nothing has changed.
 //
-//	path, err := program.Find(ctx, program.Wanted{Arch: "amd64", Progress: print, Plain: true})
+//	path, err := program.Find(ctx, program.Wanted{Arch: "amd64", Progress: print})
 package program
 
 import (
@@ -21,21 +21,18 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
-	"slices"
 	"strings"
 )
 
 const (
 	module = "pestle"
 	main   = module + "/cmd/pestle" // import path of the binary's main package
-	chaos  = "chaos"                // build tag of pestle-chaos
 )
 
 // Wanted holds the parameters of Find.
 type Wanted struct {
 	Arch     string       // GOARCH of the engine
 	Progress func(string) // receives one line before a slow build; may be nil
-	Plain    bool         // the running binary will do, even if it is linked dynamically or lacks the chaos tag
 }
 
 // Find returns the path of a binary for the containers, building it if necessary. Its error
@@ -45,8 +42,7 @@ func Find(ctx context.Context, w Wanted) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("find the path of the running binary: %w", err)
 	}
-	unfit := Unfit(own, w.Arch)
-	if unfit == nil || w.Plain && runsAsItIs(w.Arch) {
+	if runsAsItIs(w.Arch) {
 		return own, nil
 	}
 	path, unusable := companion(ctx, own, w.Arch)
@@ -61,10 +57,11 @@ func Find(ctx context.Context, w Wanted) (string, error) {
 		return "", fmt.Errorf("find the binary for the containers: %w", unusable)
 	}
 	return "", fmt.Errorf("this binary cannot run in the containers (%w), and a suitable one cannot be built here: %w; put %s from a release archive next to this binary, or build it in the source tree with `%s`",
-		unfit, err, companionName, strings.Join(append([]string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + w.Arch, "go"}, arguments(filepath.Join(filepath.Dir(own), companionName), tags())...), " "))
+		Unfit(own, w.Arch), err, companionName, strings.Join(append([]string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + w.Arch, "go"}, arguments(filepath.Join(filepath.Dir(own), companionName), tags())...), " "))
 }
 
-// runsAsItIs reports whether the running binary is Pestle for the engine's platform.
+// runsAsItIs reports whether the running binary is Pestle for the engine's platform. It may
+// be linked dynamically.
 func runsAsItIs(arch string) bool {
 	info, ok := debug.ReadBuildInfo()
 	return ok && info.Path == main && runtime.GOOS == "linux" && runtime.GOARCH == arch
@@ -85,8 +82,6 @@ func Unfit(path, arch string) error {
 		return fmt.Errorf("%s is built for %s, not for Linux", path, settings["GOOS"])
 	case settings["GOARCH"] != arch:
 		return fmt.Errorf("%s is built for %s, but the Docker engine runs on %s", path, settings["GOARCH"], arch)
-	case !slices.Contains(strings.Split(settings["-tags"], ","), chaos):
-		return fmt.Errorf("%s was built without the tag %s", path, chaos)
 	}
 	return requireStatic(path)
 }
@@ -114,17 +109,13 @@ func settingsOf(info *debug.BuildInfo) map[string]string {
 	return settings
 }
 
-// tags returns the running binary's build tags plus chaos, sorted.
-func tags() []string {
-	var list []string
-	if info, ok := debug.ReadBuildInfo(); ok {
-		list = strings.FieldsFunc(settingsOf(info)["-tags"], func(r rune) bool { return r == ',' })
+// tags returns the running binary's build tags, separated by commas.
+func tags() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return ""
 	}
-	if !slices.Contains(list, chaos) {
-		list = append(list, chaos)
-	}
-	slices.Sort(list)
-	return list
+	return settingsOf(info)["-tags"]
 }
 
 var errNoSource = errors.New("neither the working directory nor this binary is inside the source tree of the Go module " + module)
@@ -162,8 +153,8 @@ func isRoot(dir string) bool {
 }
 
 // arguments returns the arguments of the go command that builds the binary at out.
-func arguments(out string, tags []string) []string {
-	return []string{"build", "-tags=" + strings.Join(tags, ","), "-trimpath", "-ldflags=-s", "-buildvcs=false", "-o", out, "./cmd/pestle"}
+func arguments(out string, tags string) []string {
+	return []string{"build", "-tags=" + tags, "-trimpath", "-ldflags=-s", "-buildvcs=false", "-o", out, "./cmd/pestle"}
 }
 
 // build builds the binary from source into the user's cache directory, where later calls
@@ -174,10 +165,10 @@ func build(ctx context.Context, source string, w Wanted) (string, error) {
 		return "", fmt.Errorf("find a cache directory for the containers' binary: %w", err)
 	}
 	tags := tags()
-	id := sha256.Sum256([]byte(strings.Join(append([]string{source, w.Arch}, tags...), "\x00")))
+	id := sha256.Sum256([]byte(strings.Join([]string{source, w.Arch, tags}, "\x00")))
 	out := filepath.Join(cache, module, fmt.Sprintf("pestle-linux-%s-%x", w.Arch, id[:6]))
 	if w.Progress != nil {
-		w.Progress(fmt.Sprintf("building the binary for the containers from %s (tags %s)", source, strings.Join(tags, ",")))
+		w.Progress("building the binary for the containers from " + source)
 	}
 	cmd := exec.CommandContext(ctx, "go", arguments(out, tags)...)
 	cmd.Dir = source

@@ -65,8 +65,8 @@ func TestOtherKindsOfBuildAreUnfit(t *testing.T) {
 	testsize.Full(t)
 	source := write(t)
 	for want, path := range map[string]string{
-		"is built for darwin": compile(t, source, []string{"CGO_ENABLED=0", "GOOS=darwin", "GOARCH=amd64"}, "-tags=chaos"),
-		"not static":          compile(t, source, []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=amd64"}, "-tags=chaos", "-buildmode=pie", "-ldflags=-linkmode=internal"),
+		"is built for darwin": compile(t, source, []string{"CGO_ENABLED=0", "GOOS=darwin", "GOARCH=amd64"}),
+		"not static":          compile(t, source, []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=amd64"}, "-buildmode=pie", "-ldflags=-linkmode=internal"),
 	} {
 		if err := Unfit(path, "amd64"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v; want %q", err, want)
@@ -77,14 +77,13 @@ func TestOtherKindsOfBuildAreUnfit(t *testing.T) {
 func TestUnfitSaysWhatIsWrong(t *testing.T) {
 	testsize.Large(t)
 	source := write(t)
-	built := compile(t, source, []string{"CGO_ENABLED=0", "GOOS=linux"}, "-tags=chaos")
+	built := compile(t, source, []string{"CGO_ENABLED=0", "GOOS=linux"})
 	// The first bytes of an ELF program header are its type and its flags.
 	header := func(kind elf.ProgType) string { return string([]byte{byte(kind), 0, 0, 0, byte(elf.PF_R), 0, 0, 0}) }
 	for _, c := range []struct {
 		name, path, arch, want string
 	}{
 		{"the right one", built, runtime.GOARCH, ""},
-		{"without the tag", edited(t, built, "-tags=chaos", "-tags=other"), runtime.GOARCH, "without the tag chaos"},
 		{"for another machine", built, "mips", "is built for " + runtime.GOARCH},
 		{"for another system", edited(t, built, "GOOS=linux", "GOOS=plan9"), runtime.GOARCH, "is built for plan9"},
 		{"with a loader", edited(t, built, header(elf.PT_PHDR), header(elf.PT_INTERP)), runtime.GOARCH, "not static"},
@@ -115,7 +114,7 @@ func TestFindBuildsFromWorkingDirectory(t *testing.T) {
 	if err := Unfit(path, runtime.GOARCH); err != nil {
 		t.Error(err)
 	}
-	if len(lines) != 1 || !strings.Contains(lines[0], "chaos") {
+	if len(lines) != 1 || !strings.Contains(lines[0], "building") {
 		t.Errorf("progress: %q", lines)
 	}
 }
@@ -126,7 +125,7 @@ func TestFindWithoutSourceSaysHowToBuild(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	_, err := Find(t.Context(), Wanted{Arch: "arm64"})
-	if err == nil || !strings.Contains(err.Error(), "GOARCH=arm64 go build -tags=chaos") {
+	if err == nil || !strings.Contains(err.Error(), "GOARCH=arm64 go build") {
 		t.Errorf("the error does not say how to build: %v", err)
 	}
 }

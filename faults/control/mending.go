@@ -22,7 +22,7 @@ const Mending = ".chaos/mend"
 const maxMending = 64 << 10
 
 // Mend asks a stopped broker to repair, at its next start, the disk damage of the fault
-// numbered ref. A broker built with the chaos tag must have opened the data directory
+// numbered ref. A broker of BrokerCommand must have opened the data directory
 // before.
 func Mend(data string, ref int) error {
 	f, err := os.OpenFile(filepath.Join(data, Mending), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// maxLevel1Publish is the most bytes of messages in one publish at feature level 1. Nodes
-	// of the previous release may be members, and they are not prepared for more.
+	// maxLevel1Publish is the most bytes of messages in one publish at feature level 1, whose
+	// format is that of release 0.2.0.
 	maxLevel1Publish = 8 << 20
 
 	// maxBatch is the most messages in one publish: as many as /mpub can carry in 8 MiB. It

@@ -27,17 +27,16 @@ import (
 //	items, each: kind, 1 byte · length · bytes
 //	CRC-32C of all preceding bytes, 4 bytes
 const (
-	frameMagic      = 'P'
-	frameVersion    = 4
-	minFrameVersion = 3 // Has the same layout. Release 0.9.0 sends it at feature level 1.
+	frameMagic   = 'P'
+	frameVersion = 4
 
 	// sinceRelease090 is the flag that only release 0.9.0 and later ones set. Earlier ones know
-	// neither Piece nor Mark.
+	// neither Piece nor Mark, and 0.10.0 ignores a frame without it.
 	sinceRelease090 = 16
 )
 
-// ErrOldRelease is the error for a frame from a release older than 0.9.0.
-var ErrOldRelease = errors.New("the frame is from a release older than 0.9.0")
+// ErrOldRelease is the error for a frame from a release that cannot share a cluster with this one.
+var ErrOldRelease = errors.New("the frame is from a release older than 0.10.0")
 
 // The kinds of items in a frame, each with the fields of its body. Hello, Welcome and
 // Retired concern node identity, which this package manages.
@@ -241,7 +240,7 @@ func DecodeFrame(in []byte) (Frame, error) {
 	if len(in) < 2+4 || in[0] != frameMagic || in[1] > frameVersion {
 		return Frame{}, fmt.Errorf("not a frame of version %d; the peer may run an incompatible release", frameVersion)
 	}
-	if in[1] < minFrameVersion {
+	if in[1] < frameVersion {
 		return Frame{}, ErrOldRelease
 	}
 	body, sum := in[:len(in)-4], binary.LittleEndian.Uint32(in[len(in)-4:])

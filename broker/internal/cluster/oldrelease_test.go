@@ -21,13 +21,13 @@ func frameOfRelease(version, without byte) []byte {
 	return binary.LittleEndian.AppendUint32(data, crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)))
 }
 
-func TestOnlyPeersFromRelease090OnAreAccepted(t *testing.T) {
+func TestFramesOfOlderReleasesAreRefused(t *testing.T) {
 	for name, test := range map[string]struct {
 		frame    []byte
 		accepted bool
 	}{
-		"0.9.0 at level 1": {frameOfRelease(3, 0), true},
-		"0.9.0":            {frameOfRelease(4, 0), true},
+		"0.9.0 at level 1": {frameOfRelease(3, 0), false},
+		"0.10.0":           {frameOfRelease(4, 0), true},
 		"0.8.0":            {frameOfRelease(4, sinceRelease090), false},
 		"0.2.0":            {frameOfRelease(3, sinceRelease090), false},
 		"0.1.0":            {frameOfRelease(1, sinceRelease090), false},
@@ -39,7 +39,7 @@ func TestOnlyPeersFromRelease090OnAreAccepted(t *testing.T) {
 				t.Errorf("%s: the frame counts as coming from node %d", name, from)
 			}
 		}
-		reportedOnce := len(fx.List) == 1 && strings.Contains(fx.List[0].Line(), "older than 0.9.0")
+		reportedOnce := len(fx.List) == 1 && strings.Contains(fx.List[0].Line(), "older than 0.10.0")
 		if reportedOnce == test.accepted {
 			t.Errorf("%s: the node logs %+v", name, fx.List)
 		}

@@ -150,8 +150,8 @@ func (p *Peers) Receive(data []byte, fx *step.Effects) (from uint64, items []byt
 // this node. The sender is node 0 if the frame's header cannot be read.
 func (p *Peers) reportOldRelease(f Frame, fx *step.Effects) {
 	if p.shouldWarn(f.From) {
-		fx.Error("ignoring a peer that runs a release older than 0.9.0", step.Int("peer", f.From), step.String("address", f.Address),
-			step.Advice("upgrade every node to 0.9.0 first, or stop all nodes and start each with this release"))
+		fx.Error("ignoring a peer that runs a release older than 0.10.0", step.Int("peer", f.From), step.String("address", f.Address),
+			step.Advice("upgrade every node to 0.9.0 and then to 0.10.0 first, or stop all nodes and start each with this release"))
 	}
 }
 

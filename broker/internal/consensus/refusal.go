@@ -48,17 +48,16 @@ func (c *Consensus) sendTaken(s *Replica, from stream, seq uint64, why proposal.
 	c.peers.Send(from.node, kind, append(body, why.Text...))
 }
 
-// receiveTaken handles an item that sendTaken sent. Below feature level 3, a leader of 0.9.0
-// sends a refusal as a Taken item, without a cause.
+// receiveTaken handles an item that sendTaken sent.
 func (c *Consensus) receiveTaken(kind byte, group uint32, d *codec.Decoder, fx *step.Effects) {
 	term, seq, life := d.Uint(), d.Uint(), d.Fixed64()
 	var why proposal.Refusal
-	if kind == cluster.Taken {
-		why = proposal.Refusal{Text: string(d.In)}
-	} else if why.Cause = proposal.Cause(d.Byte()); len(d.In) == 0 {
-		d.Fail(errors.New("the refusal has no text"))
-	} else {
-		why.Text = string(d.In)
+	if kind == cluster.Refused {
+		why.Cause = proposal.Cause(d.Byte())
+	}
+	why.Text = string(d.In)
+	if (kind == cluster.Refused) != (why.Text != "") {
+		d.Fail(errors.New("a refusal must have a text, and an acceptance none"))
 	}
 	if d.Err == nil && life == c.Config.Salt {
 		c.handleForwardResponse(c.Replica(group), term, seq, why, fx)

@@ -206,7 +206,7 @@ export const removePolicy = (target) => ask({
 
 // isLimit reports whether a value of the retention setting differs from the default.
 export const isLimit = (value) => Boolean(value) && value !== "0s" && value !== "refuse";
-export const keepsUnfinished = (limits) => limits?.keep_unfinished ?? !(limits?.max_age || limits?.max_bytes);
+export const keepsUnfinished = (limits) => limits?.keep_unfinished ?? true;
 
 export const editRetention = (target, retention) => ask({
   title: `Retention of ${target.topic}`, confirm: "Save", danger: true,
