@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	_ "modernc.org/sqlite" // the driver for learn.PrintSQLite
 
 	"pestle/campaign"
 	"pestle/compose"

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path"
 	"slices"
 	"strings"
@@ -208,6 +209,19 @@ func TestStaticReadingDependsOnNoRunning(t *testing.T) {
 					reached = append(reached, imported)
 				}
 			}
+		}
+	}
+}
+
+// SQLite is the slowest dependency to compile, and only commands need it.
+func TestStaticAProgramThatStartsRunsCompilesNoSQLite(t *testing.T) {
+	for name, want := range map[string]bool{"campaign": false, "compose/testcluster": false, "cmd/pestle": true} {
+		out, err := exec.Command("go", "list", "-deps", "pestle/"+name).Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Contains(string(out), "modernc.org/sqlite"); got != want {
+			t.Errorf("%s depends on SQLite: %t, want %t", name, got, want)
 		}
 	}
 }

@@ -9,8 +9,6 @@ import (
 	"io"
 	"net/url"
 	"strings"
-
-	_ "modernc.org/sqlite" // the driver
 )
 
 // This file is the client of SQLite, because few images have one.
@@ -20,6 +18,9 @@ const SQLiteTask = "sqlite"
 
 // PrintSQLite prints the rows of a query, one on each line. Without a query it prints a dump. It never
 // creates the file or changes its data.
+//
+// The main package must import the driver, modernc.org/sqlite. It takes long to compile, and
+// programs that only call campaign.Run do not need it.
 func PrintSQLite(ctx context.Context, out io.Writer, file, query string) (err error) {
 	place := url.URL{Scheme: "file", Path: file, RawQuery: "mode=rw&_pragma=query_only(1)&_pragma=busy_timeout(2000)"}
 	db, err := sql.Open("sqlite", place.String())
