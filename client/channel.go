@@ -67,7 +67,7 @@ func (ch Channel) subscribe(ctx context.Context, cancel context.CancelFunc, to s
 				}
 			},
 		}
-		spawn(&links, func() { l.run(ctx) })
+		links.Go(func() { l.run(ctx) })
 	}
 	select {
 	case <-ctx.Done():

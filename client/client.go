@@ -136,12 +136,3 @@ func (c *Client) Ping(ctx context.Context) error {
 		return ctx.Err()
 	}
 }
-
-// spawn runs f in a goroutine that the group waits for. Go 1.24 lacks WaitGroup.Go.
-func spawn(group *sync.WaitGroup, f func()) {
-	group.Add(1)
-	go func() {
-		defer group.Done()
-		f()
-	}()
-}

@@ -65,7 +65,7 @@ func newBrokerError(address string, f nsq.Failure) *BrokerError {
 
 // publicError replaces an error frame with a BrokerError.
 func publicError(address string, err error) error {
-	if refusal := (*nsqconn.Refusal)(nil); errors.As(err, &refusal) && refusal.Code != "" {
+	if refusal, ok := errors.AsType[*nsqconn.Refusal](err); ok && refusal.Code != "" {
 		return newBrokerError(address, refusal.Failure())
 	}
 	return err

@@ -171,7 +171,7 @@ func (f *fetcher) pull(ctx context.Context, s *subscription, count int, wait tim
 	f.sendPull(s, min(int64(count), s.conn.Server.MaxReady), min(milliseconds(wait), nsq.MaxPullWaitMS))
 	select {
 	case err := <-s.pullEnded:
-		if refusal := (*BrokerError)(nil); errors.As(err, &refusal) && refusal.info.Retry {
+		if refusal, ok := errors.AsType[*BrokerError](err); ok && refusal.info.Retry {
 			return f.collect(s, fmt.Errorf("%w: %w", ErrUnavailable, err)), nil
 		}
 		return f.collect(s, nil), err

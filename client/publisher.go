@@ -51,7 +51,7 @@ func startPublisher(c *Client, attempts chan<- error) *publisher {
 		pub.routes = append(pub.routes, &route{publisher: pub, cluster: name, firstAttempt: attempts})
 	}
 	for _, r := range pub.routes {
-		spawn(&pub.running, func() { r.run(ctx, c) })
+		pub.running.Go(func() { r.run(ctx, c) })
 	}
 	return pub
 }

@@ -51,8 +51,8 @@ func serveSubscription(ctx context.Context, ch Channel, cluster string, conn *ns
 	s.maxTimeout = max(s.timeout, time.Duration(conn.Server.MaxMsgTimeout)*time.Millisecond)
 	s.change(func() { to.attach(s) })
 	var tasks sync.WaitGroup
-	spawn(&tasks, s.reviewLeases)
-	spawn(&tasks, func() { s.closeAfter(ctx, drained) })
+	tasks.Go(s.reviewLeases)
+	tasks.Go(func() { s.closeAfter(ctx, drained) })
 	defer tasks.Wait()
 	for {
 		notice, err := conn.Receive(ch.client.cfg.silence())

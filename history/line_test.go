@@ -9,6 +9,20 @@ import (
 	"pgregory.net/rapid"
 )
 
+// Up to release 0.10.0, every control character was written as \u00XX.
+func TestBothSpellingsOfAControlCharacterGiveOneEvent(t *testing.T) {
+	for c := range rune(' ') {
+		want := Event{Seq: 1, T: 1, Src: "p", Ev: Note, Text: string(c)}
+		stored := fmt.Appendf(nil, `{"seq":1,"t":1,"src":"p","ev":"note","text":"\u%04x"}`, c)
+		for _, line := range [][]byte{stored, AppendLine(nil, want)} {
+			got, err := ParseLine(line)
+			if got != want || err != nil {
+				t.Errorf("%s gives %+v, %v", line, got, err)
+			}
+		}
+	}
+}
+
 func TestLine(t *testing.T) {
 	for _, c := range []struct {
 		line  string
@@ -28,7 +42,7 @@ func TestLine(t *testing.T) {
 			Event{Seq: 3, T: 1, Src: "consumer-ordered-1", Ev: Consume, Attempts: 1, Sum: "9f86", Held: 2}},
 		{`{"seq":3,"t":1,"src":"consumer-ordered-1","ev":"consume","id":"producer-1-42","topic":"orders","channel":"ordered","consumer":"consumer-ordered-1","pos":"0000100000000007","attempts":2}`,
 			Event{Seq: 3, T: 1, Src: "consumer-ordered-1", Ev: Consume, ID: "producer-1-42", Topic: "orders", Channel: "ordered", Consumer: "consumer-ordered-1", Pos: "0000100000000007", Attempts: 2}},
-		{`{"seq":18446744073709551615,"t":9223372036854775807,"src":"harness","ev":"fault","what":"kill","target":"broker-1","edge":"effective","ref":3,"text":"a \"quoted\" \\ line\u000aé"}`,
+		{`{"seq":18446744073709551615,"t":9223372036854775807,"src":"harness","ev":"fault","what":"kill","target":"broker-1","edge":"effective","ref":3,"text":"a \"quoted\" \\ line\né"}`,
 			Event{Seq: 1<<64 - 1, T: 1<<63 - 1, Src: "harness", Ev: Fault, What: "kill", Target: "broker-1", Edge: EdgeEffective, Ref: 3, Text: "a \"quoted\" \\ line\né"}},
 	} {
 		if got := string(AppendLine(nil, c.event)); got != c.line+"\n" {

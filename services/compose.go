@@ -35,10 +35,10 @@ func processName(service string) string {
 	if _, hasRole := faults.RoleOf(name + "-1"); hasRole || slices.Contains(ReservedNames(), name) {
 		name = "your-" + name
 	}
-	if dash := strings.LastIndexByte(name, '-'); dash > 0 {
-		if _, numbered := form.ParseInt(name[dash+1:]); numbered {
-			name = name[:dash] + name[dash+1:]
-		}
+	stem, suffix, _ := strings.CutLast(name, "-")
+	_, numbered := form.ParseInt(suffix)
+	if numbered && stem != "" {
+		return stem + suffix
 	}
 	return name
 }

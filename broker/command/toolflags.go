@@ -63,7 +63,7 @@ func (f *toolFlags) command(cmd *cobra.Command, protocol string, run func(*cobra
 		if wantHelp, _ := flags.GetBool("help"); wantHelp || errors.Is(err, pflag.ErrHelp) {
 			return cmd.Help()
 		} else if err != nil {
-			if unknown := (*pflag.NotExistError)(nil); errors.As(err, &unknown) && len(unknown.GetSpecifiedShortnames()) > 1 {
+			if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && len(unknown.GetSpecifiedShortnames()) > 1 {
 				err = cmp.Or(flags.Parse([]string{"--" + unknown.GetSpecifiedShortnames()}), err) // report the word, not its first letter
 			}
 			return cmd.FlagErrorFunc()(cmd, err)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
@@ -252,7 +253,9 @@ func (x *Extension) AppendJSON(dst []byte) []byte {
 		if before > start+1 {
 			dst = append(dst, ',')
 		}
-		if dst = appendJSONString(append(appendJSONString(dst, name), ':'), value); len(dst)-start >= maxJSONHeader {
+		dst, _ = jsontext.AppendQuote(dst, name) // it fails only for invalid UTF-8, which it replaces
+		dst, _ = jsontext.AppendQuote(append(dst, ':'), value)
+		if len(dst)-start >= maxJSONHeader {
 			dst = dst[:before]
 		}
 	}
@@ -266,22 +269,6 @@ func (x *Extension) AppendJSON(dst []byte) []byte {
 		add(h.Name, h.Value)
 	}
 	return append(dst, '}')
-}
-
-// appendJSONString appends UTF-8 text as a JSON string. It escapes only what JSON requires.
-func appendJSONString(dst, text []byte) []byte {
-	dst = append(dst, '"')
-	for _, b := range text {
-		switch {
-		case b == '"' || b == '\\':
-			dst = append(dst, '\\', b)
-		case b < ' ':
-			dst = fmt.Appendf(dst, `\u%04x`, b)
-		default:
-			dst = append(dst, b)
-		}
-	}
-	return append(dst, '"')
 }
 
 // AppendExtended appends the body of a message frame for a consumer with extend_support.

@@ -89,10 +89,8 @@ type identifyRequest struct {
 // anonymous returns a client's identity before IDENTIFY: default settings, and the host
 // part of remote as its name.
 func anonymous(limits Limits, remote string) *Identity {
-	host := remote
-	if port := strings.LastIndexByte(remote, ':'); port >= 0 {
-		host = strings.Trim(remote[:port], "[]")
-	}
+	host, _, _ := strings.CutLast(remote, ":")
+	host = strings.Trim(host, "[]")
 	return &Identity{
 		ClientID:              host,
 		Hostname:              host,
@@ -133,8 +131,7 @@ func (s *Session) parseIdentify(rest []byte) (Command, int, *refusal) {
 // explain describes a JSON decoding error without the Go type names that encoding/json
 // includes.
 func explain(err error) string {
-	var mismatch *json.UnmarshalTypeError
-	if errors.As(err, &mismatch) {
+	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return fmt.Sprintf("%s cannot be a JSON %s", cmp.Or(mismatch.Field, "the body"), mismatch.Value)
 	}
 	return err.Error()

@@ -76,7 +76,7 @@ func (s *httpAPI) serveBackup(w http.ResponseWriter, r *http.Request) {
 
 // withDetail returns an error whose text includes the explanation of an *httpError.
 func withDetail(err error) error {
-	if known := (*httpError)(nil); errors.As(err, &known) && known.Detail != "" {
+	if known, ok := errors.AsType[*httpError](err); ok && known.Detail != "" {
 		return fmt.Errorf("%s: %s", known.Code, known.Detail)
 	}
 	return err

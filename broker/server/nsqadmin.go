@@ -123,8 +123,7 @@ func (s *httpAPI) clusterWide(next handler) handler {
 			return s.tombstone(r)
 		}
 		data, err := next(r)
-		var failed *httpError
-		if errors.As(err, &failed) && failed.Status == http.StatusNotFound {
+		if failed, ok := errors.AsType[*httpError](err); ok && failed.Status == http.StatusNotFound {
 			return nil, nil
 		}
 		return data, err

@@ -157,7 +157,7 @@ func (s *httpAPI) createChannel(r *http.Request) (any, error) {
 func (s *httpAPI) checkStart(ctx context.Context, seek step.Request) (exists bool, err error) {
 	seek.History.DryRun = true
 	_, err = s.ask(ctx, seek)
-	if known := (*httpError)(nil); errors.As(err, &known) && known.Code == "CHANNEL_NOT_FOUND" {
+	if known, ok := errors.AsType[*httpError](err); ok && known.Code == "CHANNEL_NOT_FOUND" {
 		return false, nil
 	}
 	return err == nil, err

@@ -139,8 +139,7 @@ func (f *fleet) shrinkOne(ctx context.Context, finding result.Finding, doing str
 					format.Counted(int64(p.Best.Faults), "fault"), format.Counted(int64(p.Best.Messages), "message"), format.Counted(int64(p.Runs), "run")))
 			},
 		})
-		var missed shrink.NotSimulatedError
-		if errors.As(err, &missed) {
+		if missed, ok := errors.AsType[shrink.NotSimulatedError](err); ok {
 			advice := " To shrink it with real processes: pestle shrink " + format.QuotedPath(filepath.Join(f.Dir, from))
 			return &result.Story{Error: missed.Sentence + advice, Simulation: &missed.Simulation}
 		}

@@ -33,11 +33,11 @@ func ValidTopic(s string) bool {
 
 // ValidAddress reports whether s is host:port with a port in 1..65535.
 func ValidAddress(s string) bool {
-	i := strings.LastIndexByte(s, ':')
-	if i < 1 || len(s) > 255 || strings.ContainsAny(s, " /@?#") {
+	host, digits, _ := strings.CutLast(s, ":")
+	if host == "" || len(s) > 255 || strings.ContainsAny(s, " /@?#") {
 		return false
 	}
-	port, ok := ParseInt(s[i+1:])
+	port, ok := ParseInt(digits)
 	return ok && port >= 1 && port <= 65535
 }
 

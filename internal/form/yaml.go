@@ -39,7 +39,7 @@ func Parse(data []byte, place func(line, column int) string) (*Node, error) {
 		return nil, err
 	}
 	root, err := onlyDocument(src)
-	if problem := (*yaml.LoadError)(nil); errors.As(err, &problem) {
+	if problem, ok := errors.AsType[*yaml.LoadError](err); ok {
 		return nil, src.syntaxError(problem)
 	}
 	if err != nil {

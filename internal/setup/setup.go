@@ -58,11 +58,11 @@ type Problem struct {
 func Parse(text string) (Problem, bool) {
 	for _, part := range []Part{Target, Application} {
 		if _, rest, ok := strings.Cut(text, string(part)+failed); ok {
-			p := Problem{Part: part, Cause: rest}
-			if i := strings.LastIndex(rest, hint); i >= 0 {
-				p.Cause, p.Advice = strings.TrimRight(rest[:i], "; \n"), rest[i+len(hint):]
+			cause, advice, hasHint := strings.CutLast(rest, hint)
+			if hasHint {
+				cause = strings.TrimRight(cause, "; \n")
 			}
-			return p, true
+			return Problem{Part: part, Cause: cause, Advice: advice}, true
 		}
 	}
 	return Problem{}, false

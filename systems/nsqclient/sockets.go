@@ -258,8 +258,7 @@ func (s *Sockets) sent(c *conn, n int) {
 
 // reason returns an error's text without the addresses, which differ for every connection.
 func reason(err error) string {
-	var op *net.OpError
-	if errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		err = op.Err
 	}
 	return err.Error()

@@ -143,7 +143,7 @@ func (e *apiError) Error() string { return cmp.Or(e.Detail, e.Code) }
 
 // statusOf returns the HTTP status of an error response, or 0 for any other error.
 func statusOf(err error) int {
-	if known := (*apiError)(nil); errors.As(err, &known) {
+	if known, ok := errors.AsType[*apiError](err); ok {
 		return known.Status
 	}
 	return 0

@@ -72,7 +72,7 @@ func post(ctx context.Context, client *http.Client, endpoint string, c Change) e
 
 // withoutURL removes the URL from an error of an HTTP client.
 func withoutURL(err error) error {
-	if wrapped := (*url.Error)(nil); errors.As(err, &wrapped) {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		return wrapped.Err
 	}
 	return err

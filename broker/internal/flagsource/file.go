@@ -89,8 +89,7 @@ func (s *Settings) parse(path string, text []byte) (entries []entry, _ error) {
 // line, which may hold a secret.
 func syntaxError(path string, text []byte, err error) error {
 	offset := len(text)
-	var located *unstable.ParserError
-	if errors.As(err, &located) && len(located.Highlight) > 0 {
+	if located, ok := errors.AsType[*unstable.ParserError](err); ok && len(located.Highlight) > 0 {
 		offset = min(offset, max(0, cap(text)-cap(located.Highlight))) // Highlight is a part of text
 	}
 	before := text[:offset]

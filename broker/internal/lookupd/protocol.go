@@ -51,8 +51,7 @@ func (d *Daemon) serveBroker(sock net.Conn) {
 		d.registry.disconnect(c.broker)
 		d.cfg.Log.Info("broker disconnected", "from", c.broker.RemoteAddress, "broadcast_address", c.broker.BroadcastAddress, "reason", err)
 	}
-	var refusal protocolError
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[protocolError](err); ok {
 		d.cfg.Log.Warn("closed a connection after a protocol error", "from", sock.RemoteAddr().String(), "error", err)
 		_ = c.respond(string(refusal)) // the connection is closed either way
 	}

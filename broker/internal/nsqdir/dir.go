@@ -142,7 +142,7 @@ func (l *loader) readMetadata(file string) {
 	}
 	if err != nil {
 		problem := Problem{File: file, Reason: err.Error() + withoutMetadata}
-		if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
+		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 			problem.Offset = syntax.Offset
 		}
 		l.problems = append(l.problems, problem)

@@ -55,13 +55,11 @@ func refuse(reason Reason, format string, args ...any) error {
 // asRefusal classifies the error of a handshake. It returns nil if the error has nothing to
 // do with TLS or certificates.
 func asRefusal(err error) *refusal {
-	var known *refusal
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[*refusal](err); ok {
 		return known
 	}
 	// crypto/tls does not export the type of a received alert.
-	var op *net.OpError
-	if errors.As(err, &op) && op.Op == "remote error" && op.Err.Error() == "tls: bad certificate" {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" && op.Err.Error() == "tls: bad certificate" {
 		return &refusal{OwnCertificate, "the other side refused this node's certificate: it may belong to another cluster, and its log gives the reason"}
 	}
 	return nil

@@ -40,7 +40,7 @@ func writeClients(p Program, dir string) error {
 	if out := execute(dir, filepath.Join(p.Source, ".ci", "go-client"), library); out.Code != 0 {
 		return fmt.Errorf("copy the Go client: %v", out)
 	}
-	const goMod = "module service\n\ngo 1.24\n\nrequire pestle v0.0.0\n\nreplace pestle => ./pestle\n"
+	const goMod = "module service\n\ngo 1.27\n\nrequire pestle v0.0.0\n\nreplace pestle => ./pestle\n"
 	return errors.Join(
 		os.RemoveAll(filepath.Join(library, "docs")),
 		writeFile(filepath.Join(dir, "go-client", "go.mod"), []byte(goMod)),

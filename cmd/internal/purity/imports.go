@@ -23,6 +23,7 @@ var allowedImports = []string{
 	"encoding/binary",
 	"encoding/hex",
 	"encoding/json",
+	"encoding/json/jsontext",
 	"errors",
 	"fmt",
 	"hash/crc32",

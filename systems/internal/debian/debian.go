@@ -63,9 +63,7 @@ func upstreamOf(full string) string {
 	if _, rest, epoch := strings.Cut(full, ":"); epoch {
 		full = rest
 	}
-	if revision := strings.LastIndexByte(full, '-'); revision > 0 {
-		full = full[:revision]
-	}
+	full, _, _ = strings.CutLast(full, "-") // the revision follows
 	upstream, _, _ := strings.Cut(full, "+")
 	return upstream
 }
