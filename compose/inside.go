@@ -36,7 +36,6 @@ const InsideCommand = "in-container"
 // The tasks of InsideCommand, besides the name of a client.
 const (
 	harnessTask  = "harness"
-	residentTask = "resident"
 	disksTask    = "disks"
 	messagesTask = "messages"
 
@@ -53,8 +52,6 @@ func Inside(ctx context.Context, task, version string, checked func(scenarios.Pl
 	switch task {
 	case harnessTask:
 		return serveHarness(ctx, version, checked)
-	case residentTask:
-		return serveResident()
 	case supervisorTask:
 		return serveSupervisor()
 	case messagesTask:

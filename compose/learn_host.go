@@ -157,7 +157,7 @@ func (c *classroom) startServices(ctx context.Context, task learn.Task) error {
 	if task.Example.Command == nil {
 		return nil
 	}
-	idle := systems.Command{Args: []string{programPath, InsideCommand, residentTask}} // it only waits for its input
+	idle := systems.Command{Args: []string{programPath, InsideCommand, supervisorTask}} // it only waits for its input
 	if err := writeStartFile(c.sender().Name, idle); err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@ import (
 	"net"
 	"time"
 
-	"pestle/compose/internal/resident"
+	"pestle/compose/internal/supervisor"
 )
 
 // This file measures how long a container waits for a CPU, which the engine does not report.
@@ -23,7 +23,7 @@ func (m *meters) Meter(ctx context.Context, process string) (ran, waited time.Du
 		return p.supervision.meter(ctx)
 	}
 	_ = p.askResident(ctx, func(conn net.Conn) (err error) { // an error leaves the zeros
-		ran, waited, err = resident.Meter(conn)
+		ran, waited, err = supervisor.Meter(conn, supervisor.FirstProcess)
 		return err
 	})
 	return ran, waited

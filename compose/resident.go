@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"sync"
 	"time"
 
@@ -15,26 +14,17 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 	"github.com/hashicorp/yamux"
 
-	"pestle/compose/internal/resident"
+	"pestle/compose/internal/supervisor"
 	"pestle/internal/runclock"
 )
 
-// This file keeps a process of Pestle's in a container, for the requests that recur.
+// This file adds a supervisor to a container that has another first process, for the requests that recur.
 
-// residence is the connection to that process, which ends with its container.
+// residence is the connection to that resident process, which ends with its container.
 type residence struct {
 	mu        sync.Mutex
 	session   *yamux.Session // nil before the first request
 	startedAt int64          // process.startedAt when the session began
-}
-
-// serveResident is the resident process. It ends with its input.
-func serveResident() error {
-	session, err := yamux.Server(duplex{os.Stdin, os.Stdout}, tunnelConfig())
-	if err == nil {
-		resident.Serve(session)
-	}
-	return err
 }
 
 // dialResident opens a connection to the resident process, which it starts if need be.
@@ -59,7 +49,7 @@ func (p *process) dialResident(ctx context.Context) (net.Conn, error) {
 
 // startResident starts the resident process, and waits until it answers.
 func (p *process) startResident(ctx context.Context) (*yamux.Session, error) {
-	_, streams, err := p.beginExec(ctx, container.ExecOptions{Cmd: []string{programPath, InsideCommand, residentTask}, AttachStdin: true})
+	_, streams, err := p.beginExec(ctx, container.ExecOptions{Cmd: []string{programPath, InsideCommand, supervisorTask}, AttachStdin: true})
 	if err != nil {
 		return nil, err
 	}
@@ -77,12 +67,12 @@ func (p *process) startResident(ctx context.Context) (*yamux.Session, error) {
 	return session, err
 }
 
-// askResident makes one request. The error matches resident.ErrNotStarted if it was not sent.
+// askResident makes one request. The error matches supervisor.ErrNotStarted if it was not sent.
 func (p *process) askResident(ctx context.Context, ask func(net.Conn) error) error {
 	defer runclock.Hold()()
 	conn, err := p.dialResident(ctx)
 	if err != nil {
-		return fmt.Errorf("%w: %w", resident.ErrNotStarted, err)
+		return fmt.Errorf("%w: %w", supervisor.ErrNotStarted, err)
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })() // the read reports it
@@ -94,11 +84,11 @@ func (p *process) askResident(ctx context.Context, ask func(net.Conn) error) err
 func (p *process) query(ctx context.Context, o container.ExecOptions, stdout, stderr io.Writer) error {
 	var status int
 	err := p.askResident(ctx, func(conn net.Conn) (err error) {
-		status, err = resident.Run(conn, resident.Command{Args: o.Cmd, Env: o.Env}, stdout, stderr)
+		status, err = supervisor.Query(conn, supervisor.Command{Args: o.Cmd, Env: o.Env}, stdout, stderr)
 		return err
 	})
 	switch {
-	case errors.Is(err, resident.ErrNotStarted) && ctx.Err() == nil:
+	case errors.Is(err, supervisor.ErrNotStarted) && ctx.Err() == nil:
 		return p.exec(ctx, o, stdout, stderr)
 	case errors.Is(err, io.EOF):
 		return errors.New("its container has stopped")

@@ -24,7 +24,7 @@ import (
 // supervisorCommand is the command of a supervisor's container, after Pestle's program.
 var supervisorCommand = []string{InsideCommand, supervisorTask}
 
-// serveSupervisor is the first process of such a container. It ends with its input.
+// serveSupervisor is the first process of such a container, or a resident one in any other. It ends with its input.
 func serveSupervisor() error {
 	session, err := yamux.Server(duplex{os.Stdin, os.Stdout}, tunnelConfig())
 	if err == nil {

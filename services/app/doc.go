@@ -36,7 +36,7 @@
 // named pipe, because the clock can see that.
 //
 // Listings, readiness commands and the health checks after a restart go through one resident
-// process in each container (compose/internal/resident), which also measures the waits for a CPU.
+// process in each container (compose/internal/supervisor), which also measures the waits for a CPU.
 // The engine starts it once for each start of the container. Hooks, command faults and the first
 // health checks start through the engine.
 //

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"pestle/faults/proctree"
+	"pestle/internal/preload"
 	"pestle/internal/processgroup"
 )
 
@@ -21,6 +22,7 @@ const signalled = 128
 type server struct {
 	mu       sync.Mutex
 	children map[int]*child // those that are running, by their pid
+	first    proctree.Meter // of FirstProcess
 }
 
 type child struct {
@@ -67,7 +69,7 @@ func (s *server) answer(conn net.Conn) {
 	out := &replies{encoder: gob.NewEncoder(conn)}
 	switch {
 	case r.Start != nil:
-		out.send(s.run(*r.Start, input, out))
+		out.send(s.run(r, input, out))
 	case r.Signal != 0:
 		out.send(s.signal(r.PID, r.Signal))
 	default:
@@ -76,12 +78,31 @@ func (s *server) answer(conn net.Conn) {
 }
 
 // run sends the pid and the output of a command, and returns the last reply.
-func (s *server) run(c Command, input io.Reader, out *replies) reply {
-	program, err := s.start(c, out)
+func (s *server) run(r request, input io.Reader, out *replies) reply {
+	stdout, err := startRelay(output{replies: out})
+	if err != nil {
+		return reply{Err: err.Error()}
+	}
+	defer stdout.finish()
+	c := processgroup.Command{
+		Args: r.Start.Args, Env: r.Start.Env, Dir: r.Start.Dir, User: r.Start.User, Scope: processgroup.Detached,
+		PipeStdin: !r.IsQuery, Stdout: stdout.input, Stderr: output{replies: out, isStderr: true},
+	}
+	if r.IsQuery && len(c.Args) > 0 {
+		c.Env = append(preload.Additions(c.Args[0]), c.Env...)
+	}
+	ctx, kill := context.WithCancel(context.Background())
+	defer kill()
+	program, err := s.start(ctx, c, out)
 	if err != nil {
 		return reply{Err: err.Error()}
 	}
 	go func() {
+		if r.IsQuery {
+			_, _ = io.Copy(io.Discard, input) // until the client closes it
+			kill()
+			return
+		}
 		_, _ = io.Copy(program.Stdin, input) // the program may exit first
 		program.Stdin.Close()
 	}()
@@ -96,13 +117,10 @@ func (s *server) run(c Command, input io.Reader, out *replies) reply {
 }
 
 // start sends the pid of a command before any of its output.
-func (s *server) start(c Command, out *replies) (*processgroup.Program, error) {
+func (s *server) start(ctx context.Context, c processgroup.Command, out *replies) (*processgroup.Program, error) {
 	out.mu.Lock()
 	defer out.mu.Unlock()
-	program, err := processgroup.Start(context.Background(), processgroup.Command{
-		Args: c.Args, Env: c.Env, Dir: c.Dir, User: c.User, Scope: processgroup.Detached,
-		PipeStdin: true, Stdout: output{replies: out}, Stderr: output{replies: out, isStderr: true},
-	})
+	program, err := processgroup.Start(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -133,10 +151,14 @@ func (s *server) meter(pid int) (r reply) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.children[pid]
-	if c == nil {
-		return reply{Gone: true}
+	switch {
+	case pid == FirstProcess:
+		r.Ran, r.Waited = s.first.Read(pid)
+	case c != nil:
+		r.Ran, r.Waited = c.meter.Read(pid)
+	default:
+		r.Gone = true
 	}
-	r.Ran, r.Waited = c.meter.Read(pid)
 	return r
 }
 

@@ -1,4 +1,4 @@
-// Package supervisor starts and signals Pestle's own programs in a container that is already running. That
+// Package supervisor starts, signals and measures programs in a container that is already running. That
 // takes milliseconds, whereas the engine needs a third of a CPU-second to start a container. The package
 // has both sides of the exchange, and never talks to the engine. Each request has a connection of its own.
 //
@@ -8,16 +8,27 @@
 //	_, err = conn.Write(line) // its standard input
 //	err = supervisor.Signal(otherConn, program.PID, syscall.SIGKILL)
 //	status, err := program.Wait(stdout, stderr)
+//
+//	status, err = supervisor.Query(thirdConn, supervisor.Command{Args: args}, stdout, stderr)
 package supervisor
 
 import (
 	"encoding/gob"
 	"errors"
+	"fmt"
 	"io"
 	"os"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
+
+// ErrNotStarted means that a command has not run.
+var ErrNotStarted = errors.New("the command could not be started")
+
+// FirstProcess is the pid with which Meter measures the container's first process and its descendants.
+const FirstProcess = 1
 
 // Command is a program with its arguments. It inherits the variables of the supervisor.
 type Command struct {
@@ -29,9 +40,10 @@ type Command struct {
 
 // request is the only value that a client sends. It starts a command, or else concerns the program PID.
 type request struct {
-	Start  *Command
-	PID    int
-	Signal syscall.Signal // 0 asks for the program's times
+	Start   *Command
+	IsQuery bool // the command has no input, and ends with the connection
+	PID     int
+	Signal  syscall.Signal // 0 asks for the program's times
 }
 
 // reply is a value of the gob stream that answers a request.
@@ -58,6 +70,8 @@ func ask(conn io.ReadWriter, r request) (first reply, others *gob.Decoder, err e
 	case err != nil:
 	case first.Gone:
 		err = os.ErrProcessDone
+	case first.Err != "" && r.Start != nil:
+		err = fmt.Errorf("%w: %s", ErrNotStarted, first.Err)
 	case first.Err != "":
 		err = errors.New(first.Err)
 	}
@@ -82,16 +96,45 @@ func Start(conn io.ReadWriter, c Command) (*Program, error) {
 // Wait copies the program's output until it exits, and returns its exit status as a shell gives it. It
 // ignores the errors of the writers.
 func (p *Program) Wait(stdout, stderr io.Writer) (status int, err error) {
+	return copyOutput(p.replies, lossyWriter{stdout}, lossyWriter{stderr})
+}
+
+// lossyWriter drops what it cannot write.
+type lossyWriter struct{ to io.Writer }
+
+func (w lossyWriter) Write(data []byte) (int, error) {
+	_, _ = w.to.Write(data)
+	return len(data), nil
+}
+
+// Query runs a command with an empty input to its end, and returns its exit status as a shell gives it.
+// Closing the connection kills the command.
+func Query(conn io.ReadWriter, c Command, stdout, stderr io.Writer) (status int, err error) {
+	setsPath := slices.ContainsFunc(c.Env, func(pair string) bool { return strings.HasPrefix(pair, "PATH=") })
+	if setsPath { // the program would be sought on the supervisor's own PATH
+		return 0, ErrNotStarted
+	}
+	_, others, err := ask(conn, request{Start: &c, IsQuery: true})
+	if err != nil {
+		return 0, err
+	}
+	return copyOutput(others, stdout, stderr)
+}
+
+// copyOutput reads the replies of a started command until the last, and returns its exit status.
+func copyOutput(replies *gob.Decoder, stdout, stderr io.Writer) (status int, err error) {
 	for {
 		var r reply
-		if err := p.replies.Decode(&r); err != nil || r.Ended {
+		err := replies.Decode(&r)
+		switch {
+		case err != nil:
+		case len(r.Stdout) > 0:
+			_, err = stdout.Write(r.Stdout)
+		case len(r.Stderr) > 0:
+			_, err = stderr.Write(r.Stderr)
+		}
+		if err != nil || r.Ended {
 			return r.Status, err
-		}
-		if len(r.Stdout) > 0 {
-			_, _ = stdout.Write(r.Stdout)
-		}
-		if len(r.Stderr) > 0 {
-			_, _ = stderr.Write(r.Stderr)
 		}
 	}
 }

@@ -89,6 +89,16 @@ func TestProgramsEndWithTheirSupervisor(t *testing.T) {
 	wantStatus(t, p, io.Discard, io.Discard, signalled+int(syscall.SIGKILL))
 }
 
+func TestOnlyItsProgramsAndTheFirstProcessAreMeasured(t *testing.T) {
+	_, dial := served(t)
+	p := started(t, dial(), "exec cat")
+	for pid, want := range map[int]error{p.PID: nil, FirstProcess: nil, os.Getpid(): os.ErrProcessDone} {
+		if _, _, err := Meter(dial(), pid); !errors.Is(err, want) {
+			t.Errorf("pid %d: %v, want %v", pid, err, want)
+		}
+	}
+}
+
 func TestAMissingProgramIsAnError(t *testing.T) {
 	_, dial := served(t)
 	if _, err := Start(dial(), Command{Args: []string{"/no/such/program"}}); err == nil {

@@ -1,4 +1,4 @@
-package resident
+package supervisor
 
 import (
 	"errors"
@@ -15,7 +15,7 @@ func connect(t *testing.T) (net.Conn, <-chan struct{}) {
 	t.Cleanup(func() { ours.Close() })
 	answered := make(chan struct{})
 	go func() {
-		new(server).answer(theirs)
+		(&server{children: map[int]*child{}}).answer(theirs)
 		close(answered)
 	}()
 	return ours, answered
@@ -25,7 +25,7 @@ func shell(script string, env ...string) Command {
 	return Command{Args: []string{"sh", "-c", script}, Env: env}
 }
 
-func TestRun(t *testing.T) {
+func TestQuery(t *testing.T) {
 	type result struct {
 		stdout, stderr string
 		status         int
@@ -38,13 +38,14 @@ func TestRun(t *testing.T) {
 		"output and status": {shell("echo $ROW; echo no >&2; exit 3", "ROW=1"), result{stdout: "1\n", stderr: "no\n", status: 3}},
 		"a long output":     {shell("printf %300000s x"), result{stdout: strings.Repeat(" ", 299999) + "x"}},
 		"an empty input":    {shell("cat"), result{}},
+		"no command":        {Command{}, result{notStarted: true}},
 		"a signal":          {shell("kill -9 $$"), result{status: 137}},
 		"no such program":   {Command{Args: []string{"/no/such/program"}}, result{notStarted: true}},
 		"another path":      {shell("true", "PATH=/opt"), result{notStarted: true}},
 	} {
 		conn, _ := connect(t)
 		var stdout, stderr strings.Builder
-		status, err := Run(conn, test.command, &stdout, &stderr)
+		status, err := Query(conn, test.command, &stdout, &stderr)
 		got := result{stdout.String(), stderr.String(), status, errors.Is(err, ErrNotStarted)}
 		if err != nil && !got.notStarted {
 			t.Errorf("%s: %v", name, err)
@@ -62,7 +63,7 @@ func (h hangUp) Write(data []byte) (int, error) { return len(data), h.Close() }
 
 func TestALostConnectionEndsTheCommandAndIsNoSuccess(t *testing.T) {
 	conn, answered := connect(t)
-	if _, err := Run(conn, shell("echo first row; sleep 3600"), hangUp{conn}, io.Discard); err == nil {
+	if _, err := Query(conn, shell("echo first row; sleep 3600"), hangUp{conn}, io.Discard); err == nil {
 		t.Error("half a listing was taken for the whole")
 	}
 	<-answered

@@ -1,4 +1,4 @@
-package resident
+package supervisor
 
 import (
 	"io"
