@@ -214,23 +214,15 @@ func reproduce(scenario string, seed uint64, f runFlags) string {
 	return line
 }
 
-// runPlan runs one plan and prints its progress and summary.
-func runPlan(cmd *cobra.Command, plan scenarios.Plan, o campaign.Options) (campaign.Result, error) {
-	show := newRunDisplay(cmd.ErrOrStderr(), false)
-	result, err := executePlan(cmd.Context(), show, plan, o)
-	if err != nil {
-		return result, err
-	}
-	return result, printResult(cmd, result, false, outputFlags{}.summaryOptions(cmd, show.lines))
+// newRunDir returns the directory of a run for which the user has named none.
+func newRunDir(plan scenarios.Plan) string {
+	return filepath.Join("runs", fmt.Sprintf("%s-%d-%s", plan.Scenario, plan.Seed, time.Now().UTC().Format("20060102-150405.000")))
 }
 
 // executePlan runs one plan and shows its progress. If o.Dir is empty, it generates a name
 // for the run directory. If o.Command is empty, the replay of that directory reproduces the run.
 func executePlan(ctx context.Context, show *display, plan scenarios.Plan, o campaign.Options) (campaign.Result, error) {
-	dir := o.Dir
-	if dir == "" {
-		dir = filepath.Join("runs", fmt.Sprintf("%s-%d-%s", plan.Scenario, plan.Seed, time.Now().UTC().Format("20060102-150405.000")))
-	}
+	dir := cmp.Or(o.Dir, newRunDir(plan))
 	o.Command = cmp.Or(o.Command, page.ReplayCommand(dir))
 	var err error
 	if o.Program, err = os.Executable(); err != nil {

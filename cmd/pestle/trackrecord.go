@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,27 +12,20 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"pestle/campaign"
 	"pestle/checker"
-	"pestle/reports"
+	"pestle/cmd/internal/cases"
 	"pestle/scenarios"
 )
 
 // knownBugs is the directory of the scenarios that each reproduce one known bug.
 const knownBugs = "known-bugs/"
 
-// sourceTreeTable is the page of Pestle's source tree that holds the results table. It is
-// used if --file is not given and its default, which scripts may rely on, does not exist.
+// sourceTreeTable is the page of Pestle's source tree that holds the results table.
 const sourceTreeTable = "docs/results/track-record.md"
 
-// The markers that enclose the results table in the Markdown file, and the table's header.
-const (
-	tableBegins = "<!-- known-bugs: begin -->\n"
-	tableEnds   = "<!-- known-bugs: end -->\n"
-	tableHead   = `| bug | system | violated property | seeds | reproduced | baseline | passed with the baseline | found by a general scenario |
+const tableHead = `| bug | system | violated property | seeds | reproduced | baseline | passed with the baseline | found by a general scenario |
 |---|---|---|---|---|---|---|---|
 `
-)
 
 func trackRecordCommand() *cobra.Command {
 	var seeds, file string
@@ -65,26 +59,24 @@ file with --file.`,
 					}
 				}
 			}
-			named := cmd.Flags().Changed("file")
-			if _, err := os.Stat(file); !named && errors.Is(err, os.ErrNotExist) {
-				file = sourceTreeTable
-			}
-			if err := prepareTable(file, named); err != nil {
+			table := cases.Table{File: file, Name: "known-bugs"}
+			if err := prepareTable(table, cmd.Flags().Changed("file")); err != nil {
 				return err
 			}
 			if err := checkBugs(names); err != nil {
 				return err
 			}
 			var results []bugResult
-			for _, name := range names {
-				result, err := reproduceBug(cmd, name, first, last)
+			err = cases.RunAll(cmd.Context(), names, 1, func(name string) error {
+				result, err := reproduceBug(cmd.Context(), name, first, last)
 				if err != nil {
 					return err
 				}
-				if err := writeRow(file, result.row()); err != nil {
-					return err
-				}
 				results = append(results, result)
+				return writeRow(table, result.row())
+			})
+			if err != nil {
+				return harness(err)
 			}
 			if asJSON {
 				return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]any{"bugs": results})
@@ -93,7 +85,7 @@ file with --file.`,
 		},
 	}
 	cmd.Flags().StringVar(&seeds, "seeds", "1..5", "`range` of seeds to run for each bug")
-	cmd.Flags().StringVar(&file, "file", "docs/track-record.md", "Markdown file with the results table; a file that you name is created if it is missing, and "+sourceTreeTable+" replaces a missing default")
+	cmd.Flags().StringVar(&file, "file", sourceTreeTable, "Markdown file with the results table; a file that you name is created if it is missing")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the results as the last line on standard output, as one JSON object")
 	return cmd
 }
@@ -149,20 +141,20 @@ func (r bugResult) row() string {
 
 // reproduceBug runs a known bug's scenario with and without the setting that fixes the bug,
 // then tries to find the bug with a general scenario.
-func reproduceBug(cmd *cobra.Command, name string, first, last uint64) (bugResult, error) {
+func reproduceBug(ctx context.Context, name string, first, last uint64) (bugResult, error) {
 	bug, err := scenarios.Load(knownBugs+name, nil)
 	if err != nil {
 		return bugResult{}, err
 	}
 	out := bugResult{Bug: name, About: bug.About, System: bug.Target.Kind, FirstSeed: first, LastSeed: last, Fix: bug.Baseline}
-	count := func(set []string, counts func(campaign.Result) bool) (times int, err error) {
+	count := func(set []string, counts func(cases.Verdict) bool) (times int, err error) {
 		for seed := first; seed <= last; seed++ {
-			plan, result, err := runSeed(cmd, knownBugs+name, set, seed)
+			plan, result, err := runSeed(ctx, knownBugs+name, set, seed)
 			if err != nil {
 				return 0, err
 			}
 			if out.Property == "" {
-				out.Property, out.Version = plan.Properties[0], result.File.Environment.Target
+				out.Property, out.Version = plan.Properties[0], result.Environment.Target
 			}
 			if counts(result) {
 				times++
@@ -170,17 +162,17 @@ func reproduceBug(cmd *cobra.Command, name string, first, last uint64) (bugResul
 		}
 		return times, nil
 	}
-	out.Reproduced, err = count(nil, func(r campaign.Result) bool {
+	out.Reproduced, err = count(nil, func(r cases.Verdict) bool {
 		return slices.Contains(propertiesWithStatus(r, checker.Fail), out.Property)
 	})
 	if err != nil {
 		return out, err
 	}
-	out.PassedWithFix, err = count([]string{bug.Baseline}, func(r campaign.Result) bool { return r.Outcome == reports.Passed })
+	out.PassedWithFix, err = count([]string{bug.Baseline}, func(r cases.Verdict) bool { return r.Status == checker.Pass })
 	if err != nil {
 		return out, err
 	}
-	out.General, err = findWithGeneralScenario(cmd, bug, first, last)
+	out.General, err = findWithGeneralScenario(ctx, bug, first, last)
 	return out, err
 }
 
@@ -188,12 +180,12 @@ func reproduceBug(cmd *cobra.Command, name string, first, last uint64) (bugResul
 // for it. It returns a table cell with the first seed that finds the bug and the violated
 // properties. To rule out a different bug, it reruns the seed with the bug fixed: that run
 // must not fail, and must pass one of those properties.
-func findWithGeneralScenario(cmd *cobra.Command, bug scenarios.Scenario, first, last uint64) (string, error) {
+func findWithGeneralScenario(ctx context.Context, bug scenarios.Scenario, first, last uint64) (string, error) {
 	if bug.General == "" {
 		return "", nil
 	}
 	for seed := first; seed <= last; seed++ {
-		_, result, err := runSeed(cmd, bug.General, settingsOf(bug.Target), seed)
+		_, result, err := runSeed(ctx, bug.General, settingsOf(bug.Target), seed)
 		if err != nil {
 			return "", err
 		}
@@ -201,11 +193,11 @@ func findWithGeneralScenario(cmd *cobra.Command, bug scenarios.Scenario, first, 
 		if len(violated) == 0 {
 			continue
 		}
-		if _, result, err = runSeed(cmd, bug.General, append(settingsOf(bug.Target), bug.Baseline), seed); err != nil {
+		if _, result, err = runSeed(ctx, bug.General, append(settingsOf(bug.Target), bug.Baseline), seed); err != nil {
 			return "", err
 		}
 		held := propertiesWithStatus(result, checker.Pass)
-		if result.Outcome != reports.Failed && slices.ContainsFunc(violated, func(slug string) bool { return slices.Contains(held, slug) }) {
+		if result.Status != checker.Fail && slices.ContainsFunc(violated, func(slug string) bool { return slices.Contains(held, slug) }) {
 			return fmt.Sprintf("by `%s`, seed %d: `%s`", bug.General, seed, strings.Join(violated, "`, `")), nil
 		}
 	}
@@ -214,8 +206,8 @@ func findWithGeneralScenario(cmd *cobra.Command, bug scenarios.Scenario, first, 
 
 // propertiesWithStatus returns the slugs of the run's properties that have the given
 // status.
-func propertiesWithStatus(r campaign.Result, status checker.Status) (slugs []string) {
-	for _, p := range r.File.Properties {
+func propertiesWithStatus(r cases.Verdict, status checker.Status) (slugs []string) {
+	for _, p := range r.Properties {
 		if p.Status == status {
 			slugs = append(slugs, p.Slug)
 		}
@@ -242,7 +234,7 @@ func settingsOf(t scenarios.Target) (set []string) {
 // runSeed runs one seed, with up to three attempts. It retries if the run never finished
 // its warm-up, as happens on a busy machine, because such a run says nothing about the
 // target.
-func runSeed(cmd *cobra.Command, scenario string, set []string, seed uint64) (plan scenarios.Plan, result campaign.Result, err error) {
+func runSeed(ctx context.Context, scenario string, set []string, seed uint64) (plan scenarios.Plan, result cases.Verdict, err error) {
 	s, err := scenarios.Load(scenario, set)
 	if err != nil {
 		return plan, result, err
@@ -250,68 +242,49 @@ func runSeed(cmd *cobra.Command, scenario string, set []string, seed uint64) (pl
 	if plan, err = scenarios.Expand(s, seed); err != nil {
 		return plan, result, err
 	}
+	pestle, err := os.Executable()
+	if err != nil {
+		return plan, result, err
+	}
+	hasWarmedUp := func(p checker.Property) bool {
+		return p.Slug == checker.NoDataLoss && p.Count("messages-acked") >= plan.Phases.WarmUpAcks
+	}
 	for range 3 {
-		result, err = runPlan(cmd, plan, campaign.Options{World: s.Worlds[0], Command: reproduce(scenario, seed, runFlags{set: set})})
-		if err == nil && cmd.Context().Err() != nil {
-			err = harness(errors.New("interrupted; the table row of this bug was not updated"))
-		}
-		if err != nil || slices.ContainsFunc(result.File.Properties, func(p checker.Property) bool {
-			return p.Slug == checker.NoDataLoss && p.Count("messages-acked") >= plan.Phases.WarmUpAcks
-		}) {
+		result, err = new(cases.Workspace).RunScenario(ctx, pestle, cases.Run{Scenario: scenario, Seed: seed, Set: set, Out: newRunDir(plan)})
+		if err != nil || slices.ContainsFunc(result.Properties, hasWarmedUp) {
 			break
 		}
 	}
 	return plan, result, err
 }
 
-// prepareTable checks, before any run starts, that file is writable and contains the table
-// markers. It creates a missing file only if the user named it with --file.
-func prepareTable(file string, named bool) error {
-	f, err := os.OpenFile(file, os.O_WRONLY, 0)
+// prepareTable checks, before any run starts, that the table can be written. It creates a missing
+// file only if the user named it with --file.
+func prepareTable(table cases.Table, named bool) error {
+	err := table.Update(func(old string) string { return old })
 	switch {
 	case errors.Is(err, os.ErrNotExist) && !named:
-		return fmt.Errorf("%s does not exist; run this command in Pestle's source tree, or name a file for the table with --file", file)
+		return fmt.Errorf("%s does not exist; run this command in Pestle's source tree, or name a file for the table with --file", table.File)
 	case errors.Is(err, os.ErrNotExist):
-		err = os.WriteFile(file, []byte(tableBegins+tableHead+tableEnds), 0o644)
-	case err == nil:
-		err = f.Close()
+		err = table.Create(tableHead)
 	}
 	if err != nil {
 		return fmt.Errorf("--file: %w", err)
 	}
-	_, _, _, err = readTable(file)
-	return err
+	return nil
 }
 
-// readTable splits a file at the two lines that enclose its table.
-func readTable(file string) (before, table, after string, err error) {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return "", "", "", err
-	}
-	before, rest, begins := strings.Cut(string(text), tableBegins)
-	table, after, ends := strings.Cut(rest, tableEnds)
-	if !begins || !ends {
-		return "", "", "", fmt.Errorf("%s has no markers for the table; add the lines %q and %q", file, strings.TrimSpace(tableBegins), strings.TrimSpace(tableEnds))
-	}
-	return before, table, after, nil
-}
-
-// writeRow puts a row into the table of a file, and replaces the row of the same bug.
-func writeRow(file, row string) error {
-	before, table, after, err := readTable(file)
-	if err != nil {
-		return err
-	}
-	subject := func(row string) string { bug, _, _ := strings.Cut(row, "]"); return bug }
-	// Drop the header by its separator line, because earlier releases wrote other column names.
-	if _, body, found := strings.Cut(table, "|---|\n"); found {
-		table = body
-	}
-	rows := slices.DeleteFunc(strings.SplitAfter(table, "\n"), func(other string) bool {
-		return other == "" || subject(other) == subject(row)
+// writeRow puts a row into the table, and replaces the row of the same bug.
+func writeRow(table cases.Table, row string) error {
+	bug, _, _ := strings.Cut(row, "]")
+	return table.Update(func(old string) string {
+		rows := []string{row}
+		for other := range strings.Lines(old) {
+			if strings.HasPrefix(other, "| [") && !strings.HasPrefix(other, bug+"]") {
+				rows = append(rows, other)
+			}
+		}
+		slices.Sort(rows)
+		return tableHead + strings.Join(rows, "")
 	})
-	rows = append(rows, row)
-	slices.Sort(rows)
-	return os.WriteFile(file, []byte(before+tableBegins+tableHead+strings.Join(rows, "")+tableEnds+after), 0o644)
 }

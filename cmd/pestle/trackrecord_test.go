@@ -6,8 +6,11 @@ import (
 	"path/filepath"
 	"testing"
 
+	"pestle/cmd/internal/cases"
 	"pestle/scenarios"
 )
+
+const tableBegins, tableEnds = "<!-- known-bugs: begin -->\n", "<!-- known-bugs: end -->\n"
 
 // Writing a bug's table row replaces its old row and leaves the rest of the file unchanged.
 func TestTrackRecordKeepsTheOtherLines(t *testing.T) {
@@ -16,7 +19,7 @@ func TestTrackRecordKeepsTheOtherLines(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, row := range []string{"| [b](b.yaml): 1 of 5 |\n", "| [a](a.yaml): 5 of 5 |\n", "| [b](b.yaml): 4 of 5 |\n"} {
-		if err := writeRow(file, row); err != nil {
+		if err := writeRow(cases.Table{File: file, Name: "known-bugs"}, row); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -43,7 +46,8 @@ func TestAGeneralScenarioKeepsItsFlags(t *testing.T) {
 func TestTrackRecordCreatesANamedFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "record.md")
 	const row = "| [a](a.yaml): 5 of 5 |\n"
-	if err := errors.Join(prepareTable(file, true), writeRow(file, row), prepareTable(file, true)); err != nil {
+	table := cases.Table{File: file, Name: "known-bugs"}
+	if err := errors.Join(prepareTable(table, true), writeRow(table, row), prepareTable(table, true)); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := os.ReadFile(file); err != nil || string(got) != tableBegins+tableHead+row+tableEnds {

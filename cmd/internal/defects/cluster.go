@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"pestle/cmd/internal/cases"
 )
 
 // cluster is a set of brokers that Pestle has not started. It is their parent, so it never signals
@@ -48,7 +50,7 @@ func (t *trial) startCluster() (*cluster, error) {
 	mux := http.NewServeMux()
 	c := &cluster{trial: t, control: httptest.NewServer(mux)}
 	for i, host := range hosts {
-		if err := c.add(mux, host, t.brokerArgs(host, filepath.Join(t.dir, "data", host), i+1, hosts)); err != nil {
+		if err := c.add(mux, host, t.brokerArgs(host, filepath.Join(t.Dir, "data", host), i+1, hosts)); err != nil {
 			return nil, errors.Join(err, c.close())
 		}
 	}
@@ -56,10 +58,10 @@ func (t *trial) startCluster() (*cluster, error) {
 }
 
 func (c *cluster) add(mux *http.ServeMux, host string, args []string) error {
-	if err := os.MkdirAll(filepath.Join(c.trial.dir, "data", host), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Join(c.trial.Dir, "data", host), 0o755); err != nil {
 		return err
 	}
-	log, err := os.Create(filepath.Join(c.trial.dir, host+".log"))
+	log, err := os.Create(filepath.Join(c.trial.Dir, host+".log"))
 	if err != nil {
 		return err
 	}
@@ -140,9 +142,9 @@ func (c *cluster) close() (err error) {
 	c.control.Close()
 	for _, n := range c.nodes {
 		err = errors.Join(err, n.kill(), n.log.Close())
-		c.trial.cpu += time.Duration(n.cpu.Load())
+		c.trial.CPU += time.Duration(n.cpu.Load())
 	}
-	return errors.Join(err, os.RemoveAll(filepath.Join(c.trial.dir, "data")))
+	return errors.Join(err, os.RemoveAll(filepath.Join(c.trial.Dir, "data")))
 }
 
 // start does nothing if the node is running.
@@ -161,7 +163,7 @@ func (n *node) start() error {
 	go func() {
 		defer close(exited)
 		_ = cmd.Wait() // Pestle judges whether the broker may be down
-		n.cpu.Add(int64(cpuOf(cmd)))
+		n.cpu.Add(int64(cases.CPUOf(cmd)))
 	}()
 	return nil
 }

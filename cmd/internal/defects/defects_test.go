@@ -8,18 +8,20 @@ import (
 	"go/token"
 	"go/types"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"pestle/checker"
+	"pestle/cmd/internal/cases"
 )
 
 const source = "../../.."
 
 func cellNamed(t *testing.T, name string) cell {
-	cells, err := selectCells([]string{name})
+	cells, err := cases.Select(allCells(), []string{name})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,23 +107,6 @@ func TestWhichSeedDecidesACell(t *testing.T) {
 	}
 }
 
-func TestSelectingCells(t *testing.T) {
-	cells, err := selectCells([]string{"sound-*/sweep", "never-syncs/sim"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var got []string
-	for _, c := range cells {
-		got = append(got, c.String())
-	}
-	if want := []string{"sound-node/sweep", "never-syncs/sim"}; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-	if _, err := selectCells([]string{"never-syncs/sim", "never-syncs/vm"}); err == nil {
-		t.Error("a pattern without a cell is accepted")
-	}
-}
-
 func TestResumingRepeatsOnlyMissingAndWrongCells(t *testing.T) {
 	s := store(t.TempDir())
 	c := cellNamed(t, "never-syncs/sim")
@@ -148,18 +133,15 @@ func TestThePageCountsCellsWithoutAResult(t *testing.T) {
 	}
 }
 
-func TestStaticTheTableReplacesOnlyItsPartOfThePage(t *testing.T) {
-	old, err := os.ReadFile("../../../" + resultsPage)
+func TestStaticThePageHasAPlaceForTheTable(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join(source, resultsPage))
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := withTable("before\n"+string(old)+"after\n", "new\n")
-	keepsTheRest := strings.HasPrefix(text, "before\n# ") && strings.HasSuffix(text, "\nafter\n")
-	if err != nil || !keepsTheRest || !strings.Contains(text, tableBegins+"new\n"+tableEnds) {
-		t.Errorf("error %v, and the page:\n%s", err, text)
-	}
-	if _, err := withTable("no markers\n", "new\n"); err == nil {
-		t.Error("a page without markers is accepted")
+	t.Chdir(t.TempDir())
+	err = errors.Join(os.MkdirAll(filepath.Dir(resultsPage), 0o755), os.WriteFile(resultsPage, page, 0o644), writePage("."))
+	if err != nil {
+		t.Error(err)
 	}
 }
 

@@ -19,15 +19,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
-	"os/exec"
-	"os/signal"
-	"path"
 	"path/filepath"
 	"slices"
-	"sync"
-	"syscall"
 	"time"
+
+	"pestle/cmd/internal/cases"
 )
 
 const usage = `Usage: go run ./cmd/internal/defects [flags] [ROW/WAY...]
@@ -43,62 +39,39 @@ Examples:
 Flags:
 `
 
-var errWrong = errors.New("wrong result")
-
 type options struct {
-	pestle, out   string
-	seed          uint64
+	cases.Options
 	parallel      int
 	resume, write bool
 }
 
 func main() {
 	var o options
-	flag.StringVar(&o.pestle, "pestle", "pestle", "the `program` to test, built from this source tree")
-	flag.StringVar(&o.out, "out", "", "`directory` for the builds, logs, runs and results (default: a new temporary one)")
-	flag.Uint64Var(&o.seed, "seed", 1, "the first seed of each cell")
 	flag.IntVar(&o.parallel, "parallel", 4, "the number of cells that run at once")
 	flag.BoolVar(&o.resume, "resume", false, "skip the cells that have a right result in the directory of -out")
 	flag.BoolVar(&o.write, "write", false, "write the table in "+resultsPage+" from the results in the directory of -out")
-	flag.Usage = func() {
-		fmt.Fprint(os.Stderr, usage)
-		flag.PrintDefaults()
-	}
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := o.run(ctx, flag.Args())
-	stop()
-	if err == nil {
-		return
-	}
-	fmt.Fprintln(os.Stderr, "defects:", err)
-	if errors.Is(err, errWrong) {
-		os.Exit(1)
-	}
-	os.Exit(2)
+	cases.Main("defects", usage, o.run)
 }
 
-func (o options) run(ctx context.Context, patterns []string) error {
+func (o *options) run(ctx context.Context, shared cases.Options) error {
+	o.Options = shared
 	if o.parallel < 1 {
 		return errors.New("-parallel must be at least 1")
 	}
-	cells, err := selectCells(patterns)
+	cells, err := cases.Select(allCells(), o.Patterns)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w; write ROW/WAY with the names in rows.go and ways.go of cmd/internal/defects", err)
 	}
-	if err := o.resolvePaths(); err != nil {
-		return err
-	}
-	out := store(o.out)
+	out := store(o.Out)
 	if o.resume {
 		cells = slices.DeleteFunc(cells, out.hasRightResult)
 	}
-	p := &programs{pestle: o.pestle, dir: filepath.Join(o.out, "programs")}
+	p := &programs{pestle: o.Pestle, dir: filepath.Join(o.Out, "programs")}
 	if err := p.build(ctx, cells); err != nil {
 		return err
 	}
-	fmt.Printf("The builds took %.0f CPU-seconds. Cells to run in %s: %d\n", p.cpu.Seconds(), o.out, len(cells))
-	err = o.runCells(ctx, cells, p)
+	fmt.Printf("The builds took %.0f CPU-seconds. Cells to run in %s: %d\n", p.cpu.Seconds(), o.Out, len(cells))
+	err = cases.RunAll(ctx, cells, o.parallel, func(c cell) error { return o.runCell(ctx, c, p) })
 	if o.write {
 		err = errors.Join(err, writePage(out))
 	}
@@ -117,78 +90,24 @@ func allCells() (cells []cell) {
 	return cells
 }
 
-// selectCells returns the cells that match a pattern, or all if there is none.
-func selectCells(patterns []string) ([]cell, error) {
-	if len(patterns) == 0 {
-		return allCells(), nil
-	}
-	for _, pattern := range patterns {
-		if !slices.ContainsFunc(allCells(), func(c cell) bool { return c.matches(pattern) }) {
-			return nil, fmt.Errorf("no cell matches %q; write ROW/WAY with the names in rows.go and ways.go of cmd/internal/defects", pattern)
-		}
-	}
-	return slices.DeleteFunc(allCells(), func(c cell) bool { return !slices.ContainsFunc(patterns, c.matches) }), nil
-}
-
-func (c cell) matches(pattern string) bool {
-	matched, err := path.Match(pattern, c.String())
-	return err == nil && matched
-}
-
-// resolvePaths makes the paths absolute, because each cell runs in a directory of its own.
-func (o *options) resolvePaths() error {
-	program, err := exec.LookPath(o.pestle)
-	if err != nil {
-		return fmt.Errorf("%w; build ./cmd/pestle, and name it with -pestle", err)
-	}
-	o.pestle, err = filepath.Abs(program)
-	if err != nil {
-		return err
-	}
-	if o.out == "" {
-		o.out, err = os.MkdirTemp("", "defects")
-		return err
-	}
-	o.out, err = filepath.Abs(o.out)
-	return err
-}
-
-// runCells prints each cell's outcome as it ends. An error in one cell does not stop the others.
-func (o options) runCells(ctx context.Context, cells []cell, p *programs) error {
-	errs := make([]error, len(cells))
-	slots := make(chan struct{}, o.parallel)
-	var running sync.WaitGroup
-	for i, c := range cells {
-		slots <- struct{}{}
-		if ctx.Err() != nil {
-			break
-		}
-		running.Go(func() {
-			defer func() { <-slots }()
-			errs[i] = o.runCell(ctx, c, p)
-		})
-	}
-	running.Wait()
-	return errors.Join(append(errs, ctx.Err())...)
-}
-
-func (o options) runCell(ctx context.Context, c cell, p *programs) error {
+// runCell prints a cell's outcome when it ends.
+func (o *options) runCell(ctx context.Context, c cell, p *programs) error {
 	const line = "%-38s %-12s %s\n"
-	out := store(o.out)
+	out := store(o.Out)
 	log := filepath.Join(out.dirOf(c), "seed-*", logFile)
 	began := time.Now()
-	r, err := out.run(ctx, c, p, o.seed)
+	r, err := out.run(ctx, c, p, o.Seed)
 	if err != nil {
 		fmt.Printf(line, c, "ERROR", err)
-		return fmt.Errorf("%s: %w; see %s", c, err, log)
+		return fmt.Errorf("%w; see %s", err, log)
 	}
 	got, why := c.judge(r.observation)
-	if r.Seed != o.seed {
+	if r.Seed != o.Seed {
 		why += fmt.Sprintf(" (seed %d)", r.Seed)
 	}
 	fmt.Printf(line, c, got, fmt.Sprintf("%3.0f s, %3.0f CPU-s  %s", time.Since(began).Seconds(), r.CPU.Seconds(), why))
 	if !got.isRight() {
-		return fmt.Errorf("%s: %w: %s; see %s", c, errWrong, why, log)
+		return fmt.Errorf("%w: %s; see %s", cases.ErrWrong, why, log)
 	}
 	return nil
 }

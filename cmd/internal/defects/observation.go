@@ -1,11 +1,10 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
-	"os"
 	"slices"
+
+	"pestle/cmd/internal/cases"
 )
 
 // Pestle's exit codes.
@@ -38,17 +37,6 @@ func (o *observation) addHazards(list hazardList) {
 	}
 }
 
-func readJSON(path string, into any) error {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal(text, into); err != nil {
-		return fmt.Errorf("%s: %w", path, err)
-	}
-	return nil
-}
-
 // readDecision reads a campaign.json and its gate.json.
 func readDecision(campaignFile, gateFile string) (observation, error) {
 	var campaign struct {
@@ -64,7 +52,7 @@ func readDecision(campaignFile, gateFile string) (observation, error) {
 			}
 		}
 	}
-	if err := errors.Join(readJSON(campaignFile, &campaign), readJSON(gateFile, &gate)); err != nil {
+	if err := errors.Join(cases.ReadJSON(campaignFile, &campaign), cases.ReadJSON(gateFile, &gate)); err != nil {
 		return observation{}, err
 	}
 	o := observation{RunsCode: campaign.Code, GateCode: gate.Code, Tested: map[string]bool{}}
@@ -90,7 +78,7 @@ func readVerdict(file string) (observation, error) {
 		Properties []struct{ Slug, Status string }
 		Hazards    hazardList
 	}
-	if err := readJSON(file, &verdict); err != nil {
+	if err := cases.ReadJSON(file, &verdict); err != nil {
 		return observation{}, err
 	}
 	o := observation{RunsCode: verdict.Code, GateCode: verdict.Code, Tested: map[string]bool{}}

@@ -3,20 +3,16 @@ package main
 import (
 	_ "embed"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"text/template"
 
+	"pestle/cmd/internal/cases"
 	"pestle/internal/buildinfo"
 )
 
-// The page that has the table, and the lines that enclose it there.
-const (
-	resultsPage = "docs/results/track-record.md"
-	tableBegins = "<!-- defects: begin -->\n"
-	tableEnds   = "<!-- defects: end -->\n"
-)
+// resultsPage is the page that has the table.
+const resultsPage = "docs/results/track-record.md"
 
 //go:embed page.md.tmpl
 var pageTemplate string
@@ -47,25 +43,7 @@ func writePage(s store) error {
 	if err != nil {
 		return fmt.Errorf("write %s: %w", resultsPage, err)
 	}
-	old, err := os.ReadFile(resultsPage)
-	if err != nil {
-		return err
-	}
-	text, err = withTable(string(old), text)
-	if err != nil {
-		return fmt.Errorf("write %s: %w", resultsPage, err)
-	}
-	return os.WriteFile(resultsPage, []byte(text), 0o644)
-}
-
-// withTable returns a page with a new table between its markers.
-func withTable(page, table string) (string, error) {
-	before, rest, _ := strings.Cut(page, tableBegins)
-	_, after, found := strings.Cut(rest, tableEnds)
-	if !found {
-		return "", fmt.Errorf("the markers are missing; add the lines %q and %q", tableBegins, tableEnds)
-	}
-	return before + tableBegins + table + tableEnds + after, nil
+	return cases.Table{File: resultsPage, Name: "defects"}.Update(func(string) string { return text })
 }
 
 func renderPage(load func(cell) (*result, error)) (string, error) {

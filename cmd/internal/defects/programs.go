@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"pestle/cmd/internal/cases"
 )
 
 // programs are the binaries that the cells run.
@@ -77,7 +79,7 @@ func (p *programs) goBuild(ctx context.Context, args ...string) error {
 	cmd := exec.CommandContext(ctx, "go", append([]string{"build", "-trimpath", "-buildvcs=false"}, args...)...)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOGC=400")
 	output, err := cmd.CombinedOutput()
-	p.cpu += cpuOf(cmd)
+	p.cpu += cases.CPUOf(cmd)
 	if err != nil {
 		return fmt.Errorf("go build %s: %w\n%.2000s", strings.Join(args, " "), err, output)
 	}

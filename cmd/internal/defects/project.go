@@ -17,7 +17,7 @@ func (t *trial) testProject(ctx context.Context) (_ observation, err error) {
 	if err := t.importImage(ctx, image); err != nil {
 		return observation{}, err
 	}
-	defer func() { err = errors.Join(err, t.mustRun(context.WithoutCancel(ctx), "docker", "rmi", image)) }()
+	defer func() { err = errors.Join(err, t.MustRun(context.WithoutCancel(ctx), "docker", "rmi", image)) }()
 	project, err := yaml.Dump(t.project(image))
 	if err != nil {
 		return observation{}, err
@@ -25,7 +25,7 @@ func (t *trial) testProject(ctx context.Context) (_ observation, err error) {
 	if err := t.write("compose.yaml", string(project)); err != nil {
 		return observation{}, err
 	}
-	if err := t.mustRun(ctx, t.programs.pestle, "init", "--compose", "compose.yaml"); err != nil {
+	if err := t.MustRun(ctx, t.programs.pestle, "init", "--compose", "compose.yaml"); err != nil {
 		return observation{}, err
 	}
 	return t.runCampaign(ctx, t.programs.pestle, t.kind(), "stack.yaml", "--seeds", "1", "--set", permission)
@@ -34,12 +34,12 @@ func (t *trial) testProject(ctx context.Context) (_ observation, err error) {
 // importImage makes an image that has only the broker, which is named after its kind.
 func (t *trial) importImage(ctx context.Context, image string) error {
 	const archive = "image.tar"
-	err := t.mustRun(ctx, "tar", "--create", "--dereference", "--file", archive, "--transform", "s/.*/"+t.kind()+"/",
+	err := t.MustRun(ctx, "tar", "--create", "--dereference", "--file", archive, "--transform", "s/.*/"+t.kind()+"/",
 		"--directory", filepath.Dir(t.broker()), filepath.Base(t.broker()))
 	if err != nil {
 		return err
 	}
-	return errors.Join(t.mustRun(ctx, "docker", "import", archive, image), os.Remove(filepath.Join(t.dir, archive)))
+	return errors.Join(t.MustRun(ctx, "docker", "import", archive, image), os.Remove(filepath.Join(t.Dir, archive)))
 }
 
 func (t *trial) project(image string) map[string]any {

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"pestle/cmd/internal/cases"
 )
 
 // result is what is saved of a cell that has run.
@@ -28,7 +30,7 @@ func (s store) fileOf(c cell) string { return filepath.Join(s.dirOf(c), "result.
 // load returns a cell's saved result, or nil if it has none.
 func (s store) load(c cell) (*result, error) {
 	var r result
-	err := readJSON(s.fileOf(c), &r)
+	err := cases.ReadJSON(s.fileOf(c), &r)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -41,12 +43,13 @@ func (s store) run(ctx context.Context, c cell, p *programs, first uint64) (resu
 		return result{}, err
 	}
 	r, err := c.trySeeds(first, func(seed uint64) (result, error) {
-		t := &trial{cell: c, programs: p, dir: filepath.Join(s.dirOf(c), fmt.Sprint("seed-", seed)), seed: seed, env: p.environment()}
-		if err := os.MkdirAll(t.dir, 0o755); err != nil {
+		w := cases.Workspace{Dir: filepath.Join(s.dirOf(c), fmt.Sprint("seed-", seed)), Log: logFile, Env: p.environment()}
+		t := &trial{cell: c, Workspace: w, programs: p, seed: seed}
+		if err := os.MkdirAll(t.Dir, 0o755); err != nil {
 			return result{}, err
 		}
 		seen, err := c.way.run(t, ctx)
-		return result{seen, seed, t.cpu}, err
+		return result{seen, seed, t.CPU}, err
 	})
 	if err != nil {
 		return r, err

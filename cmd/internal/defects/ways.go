@@ -141,18 +141,18 @@ func (t *trial) runTemplate(ctx context.Context) (_ observation, err error) {
 	for _, n := range c.describe() {
 		tcp, http = append(tcp, n.Address), append(http, n.HTTP)
 	}
-	t.env = append(t.env, "PESTLE_STATE="+filepath.Join(t.dir, "state"), "PESTLE_DRAIN_WITHIN=45s",
+	t.Env = append(t.Env, "PESTLE_STATE="+filepath.Join(t.Dir, "state"), "PESTLE_DRAIN_WITHIN=45s",
 		"PESTLE_NSQD_TCP="+strings.Join(tcp, ","), "PESTLE_NSQD_HTTP="+strings.Join(http, ","))
 	for _, name := range []string{"first_topic", "parallel_driver_produce", "parallel_driver_consume", "parallel_driver_produce"} {
-		if err := t.mustRun(ctx, t.programs.pestle, "antithesis", name); err != nil {
+		if err := t.MustRun(ctx, t.programs.pestle, "antithesis", name); err != nil {
 			return observation{}, err
 		}
 	}
 	if err := c.crash(); err != nil {
 		return observation{}, err
 	}
-	if _, err := t.execute(ctx, t.programs.pestle, "antithesis", "finally_verdict"); err != nil {
+	if _, err := t.Execute(ctx, t.programs.pestle, "antithesis", "finally_verdict"); err != nil {
 		return observation{}, err
 	}
-	return readVerdict(filepath.Join(t.dir, "state", "verdict.json"))
+	return readVerdict(filepath.Join(t.Dir, "state", "verdict.json"))
 }

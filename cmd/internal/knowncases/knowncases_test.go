@@ -18,6 +18,13 @@ func listedCases(t *testing.T) []knownCase {
 	return cases
 }
 
+func namesOf(list []knownCase) (names []string) {
+	for _, c := range list {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
 func TestEveryServiceIsListed(t *testing.T) {
 	scenarios, err := filepath.Glob("testdata/*/app.yaml")
 	if err != nil {

@@ -12,15 +12,12 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
-	"os/signal"
 	"path/filepath"
-	"strings"
-	"syscall"
+
+	"pestle/cmd/internal/cases"
 )
 
 const (
@@ -39,97 +36,48 @@ Flags:
 `
 )
 
-var errWrong = errors.New("wrong results")
-
 type options struct {
-	pestle, out string
-	seed        uint64
-	turn        uint
-	json        bool
+	cases.Options
+	turn uint
+	json bool
 }
 
 func main() {
 	var o options
-	flag.StringVar(&o.pestle, "pestle", "pestle", "the `program` to test")
-	flag.StringVar(&o.out, "out", "", "`directory` for the libraries, logs and runs (default: a new temporary one)")
-	flag.Uint64Var(&o.seed, "seed", 1, "the seed of each run")
 	flag.UintVar(&o.turn, "turn", 0, fmt.Sprintf("run only one share of the cases; any %d positive numbers in a row cover all", turns))
 	flag.BoolVar(&o.json, "json", false, "print each result as one line of JSON")
-	flag.Usage = func() {
-		fmt.Fprint(os.Stderr, usage)
-		flag.PrintDefaults()
-	}
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := o.run(ctx, flag.Args())
-	stop()
-	if err == nil {
-		return
-	}
-	fmt.Fprintln(os.Stderr, "knowncases:", err)
-	if errors.Is(err, errWrong) {
-		os.Exit(1)
-	}
-	os.Exit(2)
+	cases.Main("knowncases", usage, o.run)
 }
 
-func (o options) run(ctx context.Context, names []string) error {
+func (o *options) run(ctx context.Context, shared cases.Options) error {
+	o.Options = shared
 	all, err := loadCases(casesDir)
 	if err != nil {
 		return err
 	}
-	chosen, err := named(all, names)
+	chosen, err := cases.Select(all, o.Patterns)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w; choose from %v", err, all)
 	}
 	if o.turn > 0 {
 		chosen = shareOf(chosen, o.turn)
 	}
-	if err := o.resolvePaths(); err != nil {
-		return err
-	}
-	var wrong []string
-	for _, c := range chosen {
-		w := workspace{knownCase: c, dir: filepath.Join(o.out, c.Name), pestle: o.pestle, seed: o.seed}
-		r, err := w.runBoth(ctx)
-		if err != nil {
-			return fmt.Errorf("%s: %w", c.Name, err)
-		}
-		if err := o.print(c, r); err != nil {
-			return err
-		}
-		if !c.accepts(r) {
-			wrong = append(wrong, c.Name)
-		}
-	}
-	if len(wrong) > 0 {
-		return fmt.Errorf("%w for %s; the logs are in %s", errWrong, strings.Join(wrong, ", "), o.out)
-	}
-	return nil
+	return cases.RunAll(ctx, chosen, 1, func(c knownCase) error { return o.runCase(ctx, c) })
 }
 
-// resolvePaths makes the paths absolute, because each case runs in a directory of its own.
-func (o *options) resolvePaths() error {
-	program, err := exec.LookPath(o.pestle)
-	if err != nil {
-		return fmt.Errorf("%w; build ./cmd/pestle, and name it with -pestle", err)
+func (o *options) runCase(ctx context.Context, c knownCase) error {
+	w := workspace{knownCase: c, dir: filepath.Join(o.Out, c.Name), pestle: o.Pestle, seed: o.Seed}
+	r, err := w.runBoth(ctx)
+	if err == nil {
+		err = o.print(c, r)
 	}
-	o.pestle, err = filepath.Abs(program)
-	if err != nil {
-		return err
+	if err == nil && !c.accepts(r) {
+		return fmt.Errorf("%w; the logs are in %s", cases.ErrWrong, w.dir)
 	}
-	if o.out != "" {
-		o.out, err = filepath.Abs(o.out)
-		return err
-	}
-	o.out, err = os.MkdirTemp("", "knowncases")
-	if err != nil {
-		return err
-	}
-	return os.Chmod(o.out, 0o755) // PostgreSQL runs as another user
+	return err
 }
 
-func (o options) print(c knownCase, r result) error {
+func (o *options) print(c knownCase, r result) error {
 	if o.json {
 		return json.NewEncoder(os.Stdout).Encode(r)
 	}

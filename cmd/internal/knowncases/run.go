@@ -2,17 +2,16 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
-	"pestle/checker"
+	"pestle/cmd/internal/cases"
 )
 
 // workspace is a copy of a case outside the checkout, with its libraries, logs and runs.
@@ -48,10 +47,11 @@ func (w workspace) prepare(ctx context.Context) error {
 			return fmt.Errorf("%w; choose an empty directory with -out", err)
 		}
 	}
+	install := cases.Workspace{Dir: w.dir, Log: "install.log"}
 	for _, words := range w.installCommands() {
-		output, err := w.command(ctx, words...).CombinedOutput()
-		if err != nil {
-			return fmt.Errorf("%s: %w\n%s", strings.Join(words, " "), err, output)
+		if err := install.MustRun(ctx, words[0], words[1:]...); err != nil {
+			output, _ := os.ReadFile(filepath.Join(w.dir, install.Log)) // it only adds to the error
+			return fmt.Errorf("%w\n%s", err, output)
 		}
 	}
 	return nil
@@ -79,50 +79,27 @@ func (w workspace) installCommands() (commands [][]string) {
 	return commands
 }
 
-func (w workspace) command(ctx context.Context, words ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
-	cmd.Dir = w.dir
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // so that pestle stops its processes
-	cmd.WaitDelay = time.Minute
-	return cmd
-}
-
 // run tests one version of the service. It writes the run to the folder VERSION, and the output to VERSION.log.
 func (w workspace) run(ctx context.Context, version string) (outcome, error) {
-	const longestRun = 20 * time.Minute
 	fmt.Fprintf(os.Stderr, "%s: running the %s version\n", w.Name, version)
-	log, err := os.Create(filepath.Join(w.dir, version+".log"))
-	if err != nil {
+	place := cases.Workspace{Dir: w.dir, Log: version + ".log", Env: []string{
+		fmt.Sprintf("PYTHONPATH=%[1]s/deps/%[2]s:%[1]s/deps/all:%[1]s", w.dir, version),
+		fmt.Sprintf("PATH=%[1]s/deps/%[2]s:%[1]s:%[3]s", w.dir, version, os.Getenv("PATH")),
+	}}
+	run := cases.Run{Scenario: "app.yaml", Seed: w.seed, Out: version, Set: []string{"application.env.VERSION=" + version}}
+	if version == "fixed" {
+		run.Set = append(run.Set, w.FixSettings...)
+	}
+	began := time.Now()
+	verdict, err := place.RunScenario(ctx, w.pestle, run)
+	hasNoVerdict := errors.Is(err, fs.ErrNotExist) || errors.Is(err, context.DeadlineExceeded)
+	if err != nil && !hasNoVerdict {
 		return outcome{}, err
 	}
-	defer log.Close()
-	limited, cancel := context.WithTimeout(ctx, longestRun)
-	defer cancel()
-	cmd := w.command(limited, w.runCommand(version)...)
-	cmd.Env = append(cmd.Environ(), fmt.Sprintf("PYTHONPATH=%[1]s/deps/%[2]s:%[1]s/deps/all:%[1]s", w.dir, version))
-	cmd.Env = append(cmd.Env, fmt.Sprintf("PATH=%[1]s/deps/%[2]s:%[1]s:%[3]s", w.dir, version, os.Getenv("PATH")))
-	cmd.Stdout = log
-	cmd.Stderr = log
-	began := time.Now()
-	err = cmd.Run()
-	if ctx.Err() != nil || cmd.ProcessState == nil {
-		return outcome{}, errors.Join(ctx.Err(), err)
-	}
-	verdict, err := readVerdict(filepath.Join(w.dir, version), cmd.ProcessState.ExitCode())
-	o := w.Blame.judge(verdict)
+	o := w.Blame.judge(verdict.Verdict)
 	o.Seconds = int(time.Since(began).Seconds())
-	o.Refused = o.Status == "" && w.isRefusedIn(log.Name())
-	return o, err
-}
-
-func (w workspace) runCommand(version string) []string {
-	words := []string{w.pestle, "run", "app.yaml", "--seed", strconv.FormatUint(w.seed, 10), "--out", version, "--set", "application.env.VERSION=" + version}
-	if version == "fixed" {
-		for _, setting := range w.FixSettings {
-			words = append(words, "--set", setting)
-		}
-	}
-	return words
+	o.Refused = o.Status == "" && w.isRefusedIn(filepath.Join(w.dir, place.Log))
+	return o, nil
 }
 
 // isRefusedIn reports whether a run's output has the error that the case is known to get.
@@ -130,19 +107,4 @@ func (w workspace) isRefusedIn(log string) bool {
 	output, _ := os.ReadFile(log) // the case is wrong if it cannot be read
 	unwrapped := strings.Join(strings.Fields(string(output)), " ")
 	return w.Refusal != "" && strings.Contains(unwrapped, w.Refusal)
-}
-
-// readVerdict returns the zero verdict if the exit code is that of an error.
-func readVerdict(dir string, exitCode int) (verdict checker.Verdict, err error) {
-	status := map[int]checker.Status{0: checker.Pass, 1: checker.Fail, 3: checker.Inconclusive}[exitCode]
-	if status == "" {
-		return verdict, nil
-	}
-	text, err := os.ReadFile(filepath.Join(dir, "verdict.json"))
-	if err != nil {
-		return verdict, err
-	}
-	err = json.Unmarshal(text, &verdict)
-	verdict.Status = status
-	return verdict, err
 }
