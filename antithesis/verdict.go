@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pestle/checker"
+	"pestle/hazards"
 	"pestle/history"
 	"pestle/history/stream"
 	"pestle/reports"
@@ -142,7 +143,7 @@ func (g *commandEnv) checkHistories(calmFrom int64) (checker.Verdict, error) {
 // hazardScope says why the template tests no hazard. Even a restart that it sees may have been graceful.
 func (g *commandEnv) hazardScope() checker.HazardScope {
 	scope := checker.HazardScope{Nodes: len(g.TCP), Limits: map[string]string{}}
-	for _, hazard := range checker.Hazards() {
+	for _, hazard := range hazards.All() {
 		scope.Limits[hazard.Name] = "Antithesis does not report its faults."
 	}
 	return scope

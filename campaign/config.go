@@ -95,7 +95,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 	meetsNoBacklog := func(f faults.Fault) bool { return f.Episode > 0 && plan.Episodes[f.Episode-1].Queue == faults.Empty }
 	onBrokers := slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool { return !f.OnBroker() || meetsNoBacklog(f) })
 	c.BrokerFaultKinds = faultKinds(onBrokers)
-	c.PlansCrash = slices.ContainsFunc(onBrokers, func(f faults.Fault) bool { return checker.IsCrash(string(f.Kind)) })
+	c.PlansCrash = slices.ContainsFunc(onBrokers, func(f faults.Fault) bool { return f.Kind.Spec().Crashes() })
 	c.ProvePromises = demands.ChoosesFaults
 	if system, err := catalog.Open(plan.Target); err == nil { // always succeeds for a parsed plan
 		promises := system.Promises()

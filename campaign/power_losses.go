@@ -5,6 +5,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/hazards"
 	"pestle/internal/gap"
 	"pestle/internal/ondisk"
 	"pestle/reports"
@@ -15,7 +16,7 @@ import (
 // that, because a broker that keeps its messages elsewhere delivers them afterwards all the same.
 
 func isOfPowerLoss(h checker.Hazard) bool {
-	return slices.Contains([]string{checker.HazardPowerLoss, checker.HazardClusterPowerLoss, checker.HazardDirectoryLoss, checker.HazardSyncError}, h.Name)
+	return hazards.Find(h.Name).Uses(func(spec faults.Spec) bool { return spec.CutsPower })
 }
 
 func saysNoMessages(g gap.Gap) bool { return g.Name == ondisk.GapNoMessages }
@@ -24,7 +25,7 @@ func saysNoMessages(g gap.Gap) bool { return g.Name == ondisk.GapNoMessages }
 // requires only seems to have been tested, the run cannot pass.
 func addWorldNotes(run *reports.Run, plan scenarios.Plan, v checker.Verdict, notes []gap.Gap) {
 	seemsTested := slices.ContainsFunc(v.Hazards, func(h checker.Hazard) bool { return h.Tested && isOfPowerLoss(h) })
-	isRequired := slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss && !f.Maybe })
+	isRequired := slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind.Spec().CutsPower && !f.Maybe })
 	for _, g := range notes {
 		if saysNoMessages(g) && v.Status == checker.Fail { // the power loss may be what has removed them
 			continue
@@ -51,10 +52,9 @@ func withoutMissingDiskFaults(run reports.Run, v checker.Verdict) checker.Verdic
 	if run.Subject == nil || !slices.ContainsFunc(run.Subject.Gaps, saysNoFaults) {
 		return v
 	}
-	needFUSE := []string{checker.HazardWriteError, checker.HazardSyncError, checker.HazardDirectoryLoss}
 	v.Hazards = slices.Clone(v.Hazards)
 	for i, h := range v.Hazards {
-		if h.Limit == "" && slices.Contains(needFUSE, h.Name) {
+		if h.Limit == "" && hazards.Find(h.Name).Needs.FUSE {
 			v.Hazards[i].Needs, v.Hazards[i].Switch = checker.NeedsFUSE, ""
 		}
 	}

@@ -29,7 +29,7 @@ func TestAPowerLossCountsOnlyIfMessagesWereOnTheDisk(t *testing.T) {
 		losses.Add("broker-1", c.content)
 		run := reports.Run{Subject: &subject.Subject{}}
 		plan := scenarios.Plan{Faults: []faults.Fault{{Kind: faults.PowerLoss, Maybe: c.optional}}}
-		v := checker.Verdict{Status: checker.Pass, Hazards: []checker.Hazard{{Name: checker.HazardPowerLoss, Tested: true}}}
+		v := checker.Verdict{Status: checker.Pass, Hazards: []checker.Hazard{{Name: "power-loss", Tested: true}}}
 		addWorldNotes(&run, plan, v, losses.Gaps([]string{"broker-1"}, ""))
 		v = withoutEmptyPowerLosses(run, v)
 		if got := run.Outcome(v); got != c.outcome {
@@ -44,8 +44,8 @@ func TestAPowerLossCountsOnlyIfMessagesWereOnTheDisk(t *testing.T) {
 func TestAnEngineWithoutFUSESaysWhichHazardsNeedIt(t *testing.T) {
 	run := reports.Run{Subject: new(subject.Subject)}
 	run.Subject.AddGaps(gap.New(gap.Partial, ondisk.GapNoFaults, "the disks could not fail"))
-	v := withDiskGaps(run, checker.Verdict{Hazards: []checker.Hazard{{Name: checker.HazardWriteError}, {Name: checker.HazardPowerLoss}}})
-	want := []checker.Hazard{{Name: checker.HazardWriteError, Needs: checker.NeedsFUSE}, {Name: checker.HazardPowerLoss}}
+	v := withDiskGaps(run, checker.Verdict{Hazards: []checker.Hazard{{Name: "write-error"}, {Name: "read-error"}, {Name: "power-loss"}}})
+	want := []checker.Hazard{{Name: "write-error", Needs: checker.NeedsFUSE}, {Name: "read-error", Needs: checker.NeedsFUSE}, {Name: "power-loss"}}
 	if !slices.Equal(v.Hazards, want) {
 		t.Errorf("got %+v, want %+v", v.Hazards, want)
 	}

@@ -55,11 +55,11 @@ func outagesBeforeLoss(plan scenarios.Plan, verdict checker.Verdict, walk func(f
 			return nil
 		}
 		service := services[e.Target]
-		switch faults.Kind(e.What) {
-		case faults.Kill, faults.OutOfMemory:
-			outages[service] = max(outages[service], target.BrokerEnded)
-		case faults.PowerLoss:
+		spec := faults.Kind(e.What).Spec()
+		if spec.CutsPower {
 			outages[service] = target.PowerWasLost
+		} else if spec.Crashes() {
+			outages[service] = max(outages[service], target.BrokerEnded)
 		}
 		return nil
 	})

@@ -218,7 +218,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 	completeSubject(&run, verdict)
 	run.KnownBugs = matchKnownBugs(dir, run, plan, verdict)
 	diagnose(dir, &run, plan, verdict)
-	if run.Remedies == nil { // a redeploy has shown no cause
+	if run.Remedies == nil { // the run itself has shown no cause
 		run.Remedies = projectRemedies(dir, plan, verdict)
 	}
 	if story, ok := reports.NewStory(run, verdict, extract.Lines); ok {

@@ -4,11 +4,12 @@ import (
 	"strings"
 
 	"pestle/faults"
+	"pestle/hazards"
 )
 
 // anyBroker is the broker number that matches every broker. It stands for an unidentified
 // broker or for all brokers.
-const anyBroker = 0
+const anyBroker = hazards.AnyBroker
 
 // brokerNumbers maps broker names to numbers, assigned from 1 in order of appearance.
 type brokerNumbers map[string]int

@@ -60,7 +60,7 @@ type Checker struct {
 	confirmed        confirmedFinish
 	claims           claims
 	fileFault        fileFault
-	hazards          hazards
+	hazards          hazardLog
 }
 
 // New returns a checker for a run of the plan that cfg describes.
@@ -76,14 +76,13 @@ func (c *Checker) Restart(cfg Config) {
 	c.run = newRun(&c.cfg)
 	c.early.byID = make(map[string][]int)
 	c.phantoms.early = &c.early
-	c.hazards = newHazards(c.run)
+	c.hazards.start(c.run, &c.loss.replicas)
 	c.startService()
 	c.topics.calls = &c.calls
 	c.refusals.recoveries = &c.recoveries
 	c.recoveries.loading.run = c.run
 	c.finality.slowFinishes = &c.guarantee.slowFinishes
 	c.loss = noDataLoss{outages: &c.hazards.outages, drain: &c.drain, recoveries: &c.recoveries, ordering: &c.ordering, during: make([]int64, len(c.run.faults.kinds))}
-	c.hazards.replicas = &c.loss.replicas
 	c.producing.each = make([]windowSends, len(c.run.producers))
 	c.consuming.each = make([]windowStream, len(c.run.streams))
 	c.drain = drain{emptied: make([]bool, len(c.run.streams)), left: make([]string, len(c.run.streams)), work: make([]int64, len(c.run.streams))}

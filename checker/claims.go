@@ -84,8 +84,8 @@ func (c *claims) consumed(by *consumer, e *history.Event) {
 
 // faulted records that a fault took effect on a client process. A kill by a signal and an
 // out-of-memory kill count alike.
-func (c *claims) faulted(kind string, p *producer, by *consumer) {
-	if kind != string(faults.Kill) && kind != string(faults.OutOfMemory) {
+func (c *claims) faulted(spec faults.Spec, p *producer, by *consumer) {
+	if !spec.Crashes() || spec.CutsPower {
 		return
 	}
 	if p != nil {

@@ -2,8 +2,6 @@ package checker
 
 import (
 	"slices"
-
-	"pestle/faults"
 )
 
 // ContradictedFaults lists, by their numbers in the plan, the faults that were reported as
@@ -70,5 +68,5 @@ const shortestJudgedPause = 300_000_000
 func (f *fault) contradicted(now int64) bool {
 	length := now - f.began
 	return f.workedAt > 0 && f.workedAt+noticeLag <= now ||
-		faults.Kind(f.kind) == faults.Pause && length >= shortestJudgedPause && f.silence(now) < min(length/3, noticeLag)
+		f.spec.Pauses && length >= shortestJudgedPause && f.silence(now) < min(length/3, noticeLag)
 }

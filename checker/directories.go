@@ -113,14 +113,15 @@ func (b *listedBroker) become(state presence, now int64) {
 }
 
 func (b *listedBroker) fault(e *history.Event) {
-	switch kind, effective := faults.Kind(e.What), e.Edge == history.EdgeEffective; {
-	case effective && kind == faults.PowerLoss:
+	spec, effective := faults.Kind(e.What).Spec(), e.Edge == history.EdgeEffective
+	switch {
+	case effective && spec.CutsPower:
 		b.become(brokerUnpowered, e.T)
-	case effective && ends(e.What):
+	case effective && spec.Ends:
 		b.become(brokerExited, e.T)
-	case effective && kind == faults.Pause && b.state == brokerUp:
+	case effective && spec.Pauses && b.state == brokerUp:
 		b.become(brokerFrozen, e.T)
-	case !effective && kind == faults.Pause && b.state == brokerFrozen:
+	case !effective && spec.Pauses && b.state == brokerFrozen:
 		b.become(brokerUp, e.T)
 	}
 }

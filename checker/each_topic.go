@@ -81,7 +81,7 @@ func (p *eachTopic) observe(e *history.Event) error {
 	case e.Ev == history.Note && e.What == sidetopic.NoteDeclared:
 		return p.declare(e)
 	case len(p.topics) == 0 && !sidetopic.IsNote(e.What):
-	case e.Ev == history.Fault && e.What == string(faults.PowerLoss):
+	case e.Ev == history.Fault && faults.Kind(e.What).Spec().CutsPower:
 		p.lostPower[strings.Clone(e.Target)] = e.T
 	case e.Ev == history.Fault && e.What == string(faults.Replace):
 		p.replaced[strings.Clone(e.Target)] = e.T

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"pestle/faults"
+	"pestle/hazards"
 	"pestle/history"
 	"pestle/history/queue"
 	"pestle/internal/gap"
@@ -13,6 +14,7 @@ import (
 // fault is an active fault that has taken effect.
 type fault struct {
 	kind, target, peer string
+	spec               faults.Spec
 	cause              excuseCause
 	on                 []*scope
 	excuses            []*excuse // One for each scope.
@@ -20,6 +22,8 @@ type fault struct {
 	onBroker           bool      // It affects a broker, or a link to one.
 	noEffect           bool      // It has ended, and its target had kept working.
 	activity
+
+	observed hazards.Fault // What the observers of the hazards see of it.
 }
 
 // faultLog tracks the faults that took effect.
@@ -113,7 +117,8 @@ func (c *Checker) fault(e *history.Event) error {
 			return fmt.Errorf("fault %d is already active on %s", e.Ref, e.Target)
 		}
 	}
-	f := &fault{kind: e.What, target: e.Target, peer: e.Peer, cause: causeOfFault(e.What), began: e.T}
+	spec := faults.Kind(e.What).Spec()
+	f := &fault{kind: e.What, target: e.Target, peer: e.Peer, spec: spec, cause: causeOfFault(spec), began: e.T}
 	f.on = c.affectedScopes(f)
 	f.onBroker = !c.run.isClient(f.target) || f.peer != "" && !c.run.isClient(f.peer)
 	c.run.faults.byRef[e.Ref] = append(list, f)
@@ -123,21 +128,19 @@ func (c *Checker) fault(e *history.Event) error {
 }
 
 // causeOfFault returns the cause of the excuse that a fault of the given kind gives.
-func causeOfFault(name string) excuseCause {
-	kind := faults.Kind(name)
-	switch kind {
-	case faults.Kill, faults.OutOfMemory, faults.PowerLoss, faults.Wipe, faults.FileDamage, faults.Replace:
+func causeOfFault(spec faults.Spec) excuseCause {
+	switch {
+	case spec.Kills():
 		return killed
-	case faults.Stop, faults.Redeploy:
+	case spec.Graceful:
 		return stopped
-	case faults.Reset:
-		return connectionReset
-	case faults.DiskSlow, faults.DiskStuck:
+	case spec.DelaysDisk:
 		return slowDisk
-	case faults.ClockJump:
+	case spec.Kind == faults.Reset:
+		return connectionReset
+	case spec.Kind == faults.ClockJump:
 		return clockJump
 	}
-	spec, _ := faults.Find(kind)
 	switch spec.Class {
 	case faults.OfNetwork:
 		return networkDown
@@ -150,9 +153,6 @@ func causeOfFault(name string) excuseCause {
 	}
 	return processStalled
 }
-
-// ends reports whether a fault of the given kind terminates its process.
-func ends(kind string) bool { return causeOfFault(kind)&gone != 0 }
 
 // affectedScopes returns the scopes of the processes and links that f affects. A fault on a
 // process also affects its links. A fault between two brokers affects both.
@@ -225,12 +225,11 @@ func (c *Checker) beginFault(f *fault) {
 			s.silent = f
 		}
 	}
-	c.claims.faulted(f.kind, c.run.producerByName[f.target], c.run.consumerByName[f.target])
-	if by := c.run.consumerByName[f.target]; by != nil && faults.Kind(f.kind) == faults.PowerLoss {
+	c.claims.faulted(f.spec, c.run.producerByName[f.target], c.run.consumerByName[f.target])
+	if by := c.run.consumerByName[f.target]; by != nil && f.spec.CutsPower {
 		by.grant(networkDown, c.run.now, c.run.now) // After a power loss, the broker sees no connection close.
 	}
-	abandonsConnections := faults.Kind(f.kind) == faults.HalfOpen || faults.Kind(f.kind) == faults.CutConnection
-	if by := c.run.consumerByName[f.target]; by != nil && abandonsConnections {
+	if by := c.run.consumerByName[f.target]; by != nil && f.spec.Abandons {
 		by.abandonment = f
 	}
 	if onClient {
@@ -247,14 +246,9 @@ func (c *Checker) beginFault(f *fault) {
 		c.finality.wentDown(broker)
 		c.recoveries.recordDown(broker, f.target)
 	}
-	if f.damagesData() {
+	if f.spec.Loses() {
 		c.run.beginDamage(broker)
 	}
-}
-
-func (f *fault) damagesData() bool {
-	spec, _ := faults.Find(faults.Kind(f.kind))
-	return spec.Class == faults.OfMedia
 }
 
 // longestBackoff is the longest time that TCP waits before it retransmits, in ns.
@@ -300,7 +294,7 @@ func (c *Checker) endFault(f *fault) {
 		return
 	}
 	broker := c.run.brokers.of(f.target)
-	if f.damagesData() {
+	if f.spec.Loses() {
 		c.run.endDamage(broker)
 	}
 	if f.cause&gone != 0 {
@@ -330,13 +324,7 @@ func (c *Checker) mustBeAvailable() bool {
 }
 
 // silences reports whether the fault should stop all traffic from its process or link.
-func (f *fault) silences() bool {
-	switch faults.Kind(f.kind) {
-	case faults.Pause, faults.Cut, faults.Silence:
-		return true
-	}
-	return f.cause&gone != 0
-}
+func (f *fault) silences() bool { return f.spec.Silences || f.spec.Ends }
 
 // isVoid reports whether the history shows that the fault's target kept working.
 func (f *fault) isVoid(now int64) bool { return f.noEffect || f.ended == 0 && f.contradicted(now) }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/hazards"
 	"pestle/history"
 	"pestle/internal/gap"
 )
@@ -121,12 +122,12 @@ func TestOnlyARedeployOfAllBrokersOverABacklogCounts(t *testing.T) {
 		{"one, while the others only stop", 3, asRedeploy(killOne) + asStop(killRest) + backlogDelivered, "graceful-stop"},
 	} {
 		cfg := hazardConfig(c.nodes)
-		cfg.Hazards.Redeployable = true
+		cfg.Hazards.Project = true
 		if got := testedHazards(hazardVerdict(t, cfg, c.lines)); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
-	isRedeploy := func(h Hazard) bool { return h.Name == HazardRedeploy }
+	isRedeploy := func(h Hazard) bool { return h.Name == "redeploy" }
 	if v := hazardVerdict(t, hazardConfig(1), killOne+backlogDelivered); slices.ContainsFunc(v.Hazards, isRedeploy) {
 		t.Error("the hazard applies without a project")
 	}
@@ -269,7 +270,7 @@ func TestACrashOfAnIndependentBrokerMeetsOnlyItsMessages(t *testing.T) {
 	if got := testedHazards(hazardVerdict(t, cfg, killLater+backlogDelivered)); got != "" {
 		t.Errorf("kills of the other brokers tested %q", got)
 	}
-	if got := testedHazards(hazardVerdict(t, cfg, killOne+backlogDelivered)); got != HazardNodeCrash {
+	if got := testedHazards(hazardVerdict(t, cfg, killOne+backlogDelivered)); got != "node-crash" {
 		t.Errorf("a kill of the message's broker tested %q", got)
 	}
 }
@@ -286,7 +287,7 @@ func TestARunThatCouldMissALossTestsNoHazard(t *testing.T) {
 
 func TestOneNodeHasNoHazardsOfACluster(t *testing.T) {
 	for _, h := range hazardVerdict(t, hazardConfig(1), deliveredAtOnce).Hazards {
-		if FindHazard(h.Name).cluster {
+		if hazards.Find(h.Name).Needs.Cluster {
 			t.Errorf("one node lists %s", h.Name)
 		}
 	}
@@ -295,7 +296,7 @@ func TestOneNodeHasNoHazardsOfACluster(t *testing.T) {
 func TestALongOutageHasItsTimeWithoutAnAck(t *testing.T) {
 	lines := strings.Replace(killOne, "3000", "9000", 1) + deliveredAtOnce + "2500 p1 attempt 2; 8500 p1 ack 2; 8600 o1 consume p1-2 @2 target=broker-2"
 	hazards := hazardVerdict(t, hazardConfig(3), lines).Hazards
-	outage := hazards[slices.IndexFunc(hazards, func(h Hazard) bool { return h.Name == HazardLongOutage })]
+	outage := hazards[slices.IndexFunc(hazards, func(h Hazard) bool { return h.Name == "long-outage" })]
 	if outage.Unserved != 6e9 {
 		t.Errorf("unserved for %d ns, want 6 s", outage.Unserved)
 	}
@@ -342,9 +343,9 @@ func TestAPlannedCrashNeedsABacklog(t *testing.T) {
 }
 
 func TestAddHazards(t *testing.T) {
-	a := []Hazard{{Name: HazardPowerLoss, Limit: "no disk"}, {Name: HazardRedelivery, Tested: true, Count: 2}, {Name: HazardReplicaRead, Limit: "no way"}}
-	b := []Hazard{{Name: HazardNodeCrash}, {Name: HazardPowerLoss}, {Name: HazardRedelivery, Tested: true, Count: 1}, {Name: HazardReplicaRead, Limit: "no way"}}
-	want := []Hazard{{Name: HazardNodeCrash}, {Name: HazardPowerLoss}, {Name: HazardRedelivery, Tested: true, Count: 3}, {Name: HazardReplicaRead, Limit: "no way"}}
+	a := []Hazard{{Name: "power-loss", Limit: "no disk"}, {Name: "redelivery", Tested: true, Count: 2}, {Name: "replica-read", Limit: "no way"}}
+	b := []Hazard{{Name: "node-crash"}, {Name: "power-loss"}, {Name: "redelivery", Tested: true, Count: 1}, {Name: "replica-read", Limit: "no way"}}
+	want := []Hazard{{Name: "node-crash"}, {Name: "power-loss"}, {Name: "redelivery", Tested: true, Count: 3}, {Name: "replica-read", Limit: "no way"}}
 	if got := AddHazards(a, b); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -353,9 +354,9 @@ func TestAddHazards(t *testing.T) {
 // TestGeneratedHazardsPage checks docs/reference/checks.md against the catalog; -update rewrites it.
 func TestGeneratedHazardsPage(t *testing.T) {
 	page := "\n| hazard | it is tested if | it finds |\n|---|---|---|\n"
-	for _, h := range Hazards() {
+	for _, h := range hazards.All() {
 		name := "`" + h.Name + "`"
-		if h.cluster {
+		if h.Needs.Cluster {
 			name += " (clusters)"
 		}
 		page += "| " + name + " | " + sentence(t, h.Means) + " | " + sentence(t, h.Finds) + " |\n"

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"pestle/faults"
 	"pestle/history"
 )
 
@@ -343,7 +344,7 @@ func (n *naive) endOf(j, i int) int64 {
 	began := n.events[j]
 	for _, o := range n.events[j:i] {
 		if o.Ev == history.Fault && o.Edge == history.EdgeEnded && o.Ref == began.Ref {
-			if causeOfFault(began.What)&networkFault != 0 {
+			if causeOfFault(faults.Kind(began.What).Spec())&networkFault != 0 {
 				return o.T + o.T - began.T
 			}
 			return o.T

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/hazards"
 	"pestle/history"
 )
 
@@ -168,25 +169,10 @@ func (b *replicaBacklog) addViolations(r *run, found *findings) {
 	}
 }
 
-// evidence returns the number of replicas for the hazard replica-read. If the hazard is not tested
-// although the run has begun a read, it returns 0 and a clause that says why.
-func (b *replicaBacklog) evidence() (replicas int64, why string) {
-	idle := slices.IndexFunc(b.nodes, func(name string) bool { return !slices.Contains(b.owing, name) })
-	switch {
-	case b.topic == nil:
-		return 0, ""
-	case b.why != "":
-		return 0, b.why
-	case !b.complete:
-		return 0, "the run ended during the read"
-	case b.read == 0:
-		return 0, "the system listed no replica"
-	case len(b.nodes) == 1:
-		return 0, "the topic had a replica only on " + b.nodes[0]
-	case b.missesFaults:
-		return 0, "no replica had a message from the time of the faults"
-	case idle >= 0:
-		return 0, "the replicas on " + b.nodes[idle] + " had to store no unfinished message"
+// describe returns the state of the read, for the hazard that it tests.
+func (b *replicaBacklog) describe() hazards.ReplicaRead {
+	return hazards.ReplicaRead{
+		Begun: b.topic != nil, Complete: b.complete, Failure: b.why,
+		Replicas: b.read, Brokers: b.nodes, Owing: b.owing, MissesFaults: b.missesFaults,
 	}
-	return b.read, ""
 }

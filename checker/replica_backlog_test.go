@@ -55,7 +55,7 @@ func TestEachCurrentReplicaMustHaveTheBacklog(t *testing.T) {
 		if got := strings.Join(codes, " "); got != c.codes {
 			t.Errorf("%s: the violations are %q, want %q", name, got, c.codes)
 		}
-		h := v.Hazards[slices.IndexFunc(v.Hazards, func(h Hazard) bool { return h.Name == HazardReplicaRead })]
+		h := v.Hazards[slices.IndexFunc(v.Hazards, func(h Hazard) bool { return h.Name == "replica-read" })]
 		if h.Tested != c.tested || !strings.Contains(h.Why, c.why) || (h.Why == "") != (c.why == "") {
 			t.Errorf("%s: the hazard is %+v, want tested %t because of %q", name, h, c.tested, c.why)
 		}
@@ -89,7 +89,7 @@ func TestReplicasThatKeepEveryMessageMustAgreeOnTheTimeOfTheFaults(t *testing.T)
 		if p := v.property(t, NoDataLoss); p.Total != c.missing {
 			t.Errorf("%s: the violations are %+v, want %d", name, p.Violations, c.missing)
 		}
-		h := v.Hazards[slices.IndexFunc(v.Hazards, func(h Hazard) bool { return h.Name == HazardReplicaRead })]
+		h := v.Hazards[slices.IndexFunc(v.Hazards, func(h Hazard) bool { return h.Name == "replica-read" })]
 		if h.Tested != (c.why == "") || !strings.Contains(h.Why, c.why) {
 			t.Errorf("%s: the hazard is %+v, want the reason %q", name, h, c.why)
 		}
@@ -110,7 +110,7 @@ func TestALeaderThatTheReadMovesIsNoFailover(t *testing.T) {
 	for text, want := range map[string]bool{"": true, history.MovesLeaders: false} {
 		events := script(hazardRun + strings.ReplaceAll(firstLeads+secondLacks+secondHas+"25150 h leads broker-2 what=leader;"+finishedAfter, ";", "\n")).events(t)
 		events[slices.IndexFunc(events, func(e history.Event) bool { return e.What == history.NoteReplicasAsked })].Text = text
-		if tested := testedHazards(verdictOf(t, hazardConfig(2), events)); strings.Contains(tested, HazardLeaderChange) != want {
+		if tested := testedHazards(verdictOf(t, hazardConfig(2), events)); strings.Contains(tested, "leader-change") != want {
 			t.Errorf("with the text %q, the tested hazards are %q", text, tested)
 		}
 	}

@@ -47,8 +47,7 @@ func (c *Checker) attempt(e *history.Event) error {
 	p.openTries++
 	p.sentinel = 0 // A new send means that the producer's last message is not known yet.
 	c.producing.attempted(m)
-	c.hazards.failovers.attempted(p)
-	c.hazards.outages.attempted(e)
+	c.hazards.attempted(p, e.Size)
 	for _, consumed := range c.early.take(e.ID) {
 		s, by := c.run.streamNamed(consumed.Topic, consumed.Channel), c.run.consumerByName[consumed.Src]
 		c.checkConsume(m, s, by, &consumed, false)
@@ -162,7 +161,7 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 func (c *Checker) acked(m *message, t *try) {
 	m.acked++
 	m.ackedLast = c.run.now
-	c.hazards.failovers.acked()
+	c.hazards.acknowledged()
 	if !c.chaos {
 		c.acksBeforeChaos++
 	}

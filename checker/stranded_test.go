@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/faults"
 	"pestle/history"
 )
 
@@ -89,8 +90,8 @@ func TestTheHazardsOfConnectionsVolumeAndReads(t *testing.T) {
 		{"failing reads of other files", killOne + restart + otherReadsFail + backlogDelivered, "node-crash"},
 		{"and then of messages", killOne + restart + otherReadsFail + "3300 h met-messages target=broker-1;" + backlogDelivered, "node-crash read-error"},
 		{"failing reads long after the start", killOne + restart + readsFail("6500") + backlogDelivered, "node-crash"},
-		{"a large backlog", killOne + backlog(LargeBacklog, "300000") + backlogDelivered, "node-crash large-backlog"},
-		{"many small messages", killOne + backlog(LargeBacklog, "10") + backlogDelivered, "node-crash"},
+		{"a large backlog", killOne + backlog(faults.LargeBacklog, "300000") + backlogDelivered, "node-crash large-backlog"},
+		{"many small messages", killOne + backlog(faults.LargeBacklog, "10") + backlogDelivered, "node-crash"},
 		{"few messages", killOne + backlog(20, "300000") + backlogDelivered, "node-crash"},
 	} {
 		if got := testedHazards(hazardVerdict(t, hazardConfig(1), c.lines)); got != c.want {

@@ -122,9 +122,10 @@ func (h *Host) examine(ctx context.Context, d *Diagnosis) error {
 // judgeKind says whether the engine can inject a kind of fault.
 func (h *Host) judgeKind(kind faults.Kind) KindHere {
 	why := "" // other faults without an injector are signals, which always work
-	if kind == faults.Pause {
+	spec := kind.Spec()
+	if spec.Pauses {
 		why = h.engine.cannotFreeze()
-	} else if h.injectorOf(kind) != nil && kind != faults.Redeploy {
+	} else if h.injectorOf(kind) != nil && !spec.NewContainer {
 		why = h.Can(faults.Fault{Kind: kind})
 	}
 	if why != "" {
@@ -138,9 +139,9 @@ func (h *Host) targetsOf(kind faults.Kind) string {
 	const own = "Pestle's broker"
 	spec, _ := faults.Find(kind)
 	switch {
-	case kind == faults.Redeploy:
+	case spec.NewContainer:
 		return "the brokers of a Compose project"
-	case kind == faults.PowerLoss:
+	case spec.CutsPower:
 		return own + ", and volumes that can lose power"
 	case spec.Class == faults.OfClock && (clockInjector{group: h.podGroup}).unavailable(faults.Fault{Kind: kind}) == "":
 		return own + ", and brokers that are installed here"

@@ -30,10 +30,10 @@ func (g *podGroup) injectorOf(k faults.Kind) injector {
 		return cpuInjector{g}
 	case k == faults.OutOfMemory:
 		return memoryInjector{group: g}
-	case k == faults.PowerLoss:
+	case spec.CutsPower:
 		return g.powerLoss
-	case k == faults.Redeploy:
-		return redeployInjector{g.redeployer}
+	case spec.NewContainer:
+		return newContainerInjector{g.replacer}
 	case spec.Class == faults.OfNetwork:
 		return g.network()
 	case spec.Class == faults.OfClock && !scenarios.Own(g.layout.Plan.Target):
@@ -76,7 +76,7 @@ func unsupported(f faults.Fault) error {
 
 // Impose injects a fault in the background.
 func (g *podGroup) Impose(f faults.Fault) {
-	if f.Kind == faults.PowerLoss {
+	if f.Kind.Spec().CutsPower {
 		g.powerless[f.Target] = f.Ref
 	}
 	g.dispatch(f, driver.Imposed, func(by inject.Injector) { g.dispatcher.Inject(by, f, g.layout.Plan.SeedOf(f)) })

@@ -145,8 +145,8 @@ func (a assignment) run(ctx context.Context, session *yamux.Session, begun func(
 	o.Host = services
 	out, err = driver.Run(ctx, o)
 	out.AddGaps(services.untested()...)
-	out.Notes = append(out.Notes, g.redeployer.gaps()...)
-	out.Remedies = g.redeployer.remedies()
+	out.Notes = append(out.Notes, g.replacer.gaps()...)
+	out.Remedies = g.replacer.remedies()
 	return out, cmp.Or(services.refusal(), services.explainRefusals(err))
 }
 

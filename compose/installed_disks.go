@@ -20,7 +20,7 @@ import (
 func (g *podGroup) addInstalledDisks(ctx context.Context) error {
 	plan := g.layout.Plan
 	brokers := slices.DeleteFunc(slices.Clone(g.pods), func(p *pod) bool { return p.Role != faults.Broker })
-	losesPower := slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss })
+	losesPower := slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind.Spec().CutsPower })
 	fails := slices.ContainsFunc(brokers, func(p *pod) bool { return layersOf(plan, p.Process, 0).Faults })
 	if !plan.PrivilegedDisks || !losesPower && !fails {
 		return nil

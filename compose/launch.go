@@ -47,7 +47,7 @@ func Launchable(plan scenarios.Plan) bool {
 // needsControlPort reports whether a plan has faults that Pestle's broker injects into itself.
 func needsControlPort(plan scenarios.Plan) bool {
 	return plan.Compose == nil && scenarios.Own(plan.Target) && (plan.Target.Disk != "" ||
-		slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return control.Carries(f.Kind) || f.Kind == faults.PowerLoss }))
+		slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return control.Carries(f.Kind) || f.Kind.Spec().CutsPower }))
 }
 
 // assignment is what the harness learns on its standard input, where the engine stores none of it.

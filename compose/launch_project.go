@@ -170,7 +170,7 @@ func (r *launcher) createProject(ctx context.Context) error {
 
 // warnOfPauses says before the run that the engine cannot inject its pauses.
 func (r *launcher) warnOfPauses() {
-	pauses := r.Plan.Demands().ChoosesFaults || slices.ContainsFunc(r.Plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.Pause })
+	pauses := r.Plan.Demands().ChoosesFaults || slices.ContainsFunc(r.Plan.Faults, func(f faults.Fault) bool { return f.Kind.Spec().Pauses })
 	if why := r.engine.cannotFreeze(); pauses && why != "" {
 		r.Progress("note: " + why + "; a run that needs such a pause cannot pass")
 	}

@@ -31,7 +31,7 @@ type podGroup struct {
 	dispatcher *inject.Dispatcher
 	powerless  map[string]int // by process name, the number of the power-loss fault that has cut it off the network
 	powerLoss  injector
-	redeployer *redeployer // nil without a project
+	replacer   *containerReplacer // nil without a project
 	disks      *diskSet
 	evidence   *eventLog
 

@@ -46,7 +46,7 @@ var _ driver.Project = (*projectHost)(nil)
 func newProjectHost(g *podGroup, task assignment) *projectHost {
 	h := &projectHost{podGroup: g, meters: &meters{group: g}, task: task}
 	h.powerLoss = diskInjector{group: g}
-	h.redeployer = &redeployer{projectHost: h, stores: map[string]store{}}
+	h.replacer = &containerReplacer{projectHost: h, stores: map[string]store{}}
 	h.disks.noFaults = task.NoDiskFaults
 	h.beforeInputs = sync.OnceValue(func() error { return cmp.Or(h.refusal(), h.disks.endSetup(h.ctx)) })
 	h.failure, h.fail = context.WithCancelCause(h.ctx)

@@ -25,8 +25,8 @@ import (
 // is not at hand, because the harness has only the engine's API. redeploy_network.go changes the host name, and
 // redeploy_hints.go explains a loss.
 
-// redeployer replaces the containers of a project's brokers.
-type redeployer struct {
+// containerReplacer replaces the containers of a project's brokers.
+type containerReplacer struct {
 	*projectHost
 
 	replacingPod sync.Mutex // one pod at a time, so that each gets its own addresses back
@@ -35,10 +35,10 @@ type redeployer struct {
 	stores map[string]store // by service, for those that have been redeployed
 }
 
-// redeployInjector injects redeploy faults. Its redeployer is nil without a project.
-type redeployInjector struct{ r *redeployer }
+// newContainerInjector injects redeploy faults. Its replacer is nil without a project.
+type newContainerInjector struct{ r *containerReplacer }
 
-func (i redeployInjector) unavailable(faults.Fault) string {
+func (i newContainerInjector) unavailable(faults.Fault) string {
 	if i.r == nil {
 		return "only a Compose project can be redeployed"
 	}
@@ -46,18 +46,18 @@ func (i redeployInjector) unavailable(faults.Fault) string {
 }
 
 // Inject stops a broker.
-func (i redeployInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (inject.Effect, error) {
+func (i newContainerInjector) Inject(ctx context.Context, f faults.Fault, _ uint64) (inject.Effect, error) {
 	i.r.findStore(ctx, i.r.serviceOf(f.Target))
 	return inject.Effect{}, i.r.Signal(f.Target, syscall.SIGTERM)
 }
 
 // Sample fails, because the effect is the broker's exit.
-func (redeployInjector) Sample(ctx context.Context, f faults.Fault) (inject.Effect, error) {
+func (newContainerInjector) Sample(ctx context.Context, f faults.Fault) (inject.Effect, error) {
 	return inject.OneShot{}.Sample(ctx, f)
 }
 
 // Heal replaces the container of a broker that has exited.
-func (i redeployInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effect, error) {
+func (i newContainerInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effect, error) {
 	ctx, cancel := uncancelable(ctx)
 	defer cancel()
 	evidence, err := i.r.replace(ctx, i.r.serviceOf(f.Target))
@@ -66,7 +66,7 @@ func (i redeployInjector) Heal(ctx context.Context, f faults.Fault) (inject.Effe
 
 // replace removes a service's container with all that Compose would not keep, and creates the next one. It
 // describes what was lost.
-func (r *redeployer) replace(ctx context.Context, s *service) (evidence string, err error) {
+func (r *containerReplacer) replace(ctx context.Context, s *service) (evidence string, err error) {
 	api, name := r.engine.api, s.pod.process.id
 	old, err := api.ContainerInspect(ctx, name)
 	if err != nil {
@@ -102,7 +102,7 @@ func (r *redeployer) replace(ctx context.Context, s *service) (evidence string, 
 
 // lasts reports whether the original would keep the files of a volume. One that only compose.data asks for may
 // lie inside a named volume, also through a symbolic link.
-func (r *redeployer) lasts(ctx context.Context, s *service, v stack.Volume) bool {
+func (r *containerReplacer) lasts(ctx context.Context, s *service, v stack.Volume) bool {
 	if !v.StandsIn {
 		return v.Lasts
 	}
@@ -114,7 +114,7 @@ func (r *redeployer) lasts(ctx context.Context, s *service, v stack.Volume) bool
 
 // emptyVolume wipes a volume's disk, or else makes host mount a new volume in its place. Another container may
 // still use the old one, which then goes with the run.
-func (r *redeployer) emptyVolume(ctx context.Context, s *service, v stack.Volume, host *container.HostConfig) error {
+func (r *containerReplacer) emptyVolume(ctx context.Context, s *service, v stack.Volume, host *container.HostConfig) error {
 	if called, err := r.disks.applyAt(ctx, s.pod, v.Target, (*holder.Client).Wipe); called {
 		return err
 	}
@@ -147,7 +147,7 @@ func remount(host *container.HostConfig, first, next string) (old string) {
 }
 
 // createSuccessor creates a container like the old one, in the service's present network namespace.
-func (r *redeployer) createSuccessor(ctx context.Context, s *service, old container.InspectResponse) error {
+func (r *containerReplacer) createSuccessor(ctx context.Context, s *service, old container.InspectResponse) error {
 	config, host := old.Config, old.HostConfig
 	config.Image = old.Image
 	if s.Pod != "" { // the engine has filled these in, but refuses them in another container's network
@@ -159,7 +159,7 @@ func (r *redeployer) createSuccessor(ctx context.Context, s *service, old contai
 }
 
 // fill prepares a new container and its emptied volumes as the launcher has prepared the first.
-func (r *redeployer) fill(ctx context.Context, s *service, emptied []stack.Volume, files *bytes.Buffer) error {
+func (r *containerReplacer) fill(ctx context.Context, s *service, emptied []stack.Volume, files *bytes.Buffer) error {
 	name := s.pod.process.id
 	for _, v := range emptied {
 		if !v.StandsIn {

@@ -46,7 +46,7 @@ func printMessageFile() error {
 
 // findStore looks for the messages of a running broker, unless they have been found. It ignores errors, because
 // the result is only for a hint.
-func (r *redeployer) findStore(ctx context.Context, s *service) {
+func (r *containerReplacer) findStore(ctx context.Context, s *service) {
 	r.mu.Lock()
 	found := r.stores[s.Service]
 	r.mu.Unlock()
@@ -67,7 +67,7 @@ func (r *redeployer) findStore(ctx context.Context, s *service) {
 
 // describeStore returns the store that has a file. Outside the volumes, its folder is the outermost one that the
 // broker has created.
-func (r *redeployer) describeStore(ctx context.Context, s *service, file string) store {
+func (r *containerReplacer) describeStore(ctx context.Context, s *service, file string) store {
 	found := store{Storage: s.Storage, file: file, folder: s.Storage.Holder(file).Target}
 	seen, err := r.engine.api.ContainerInspect(ctx, s.pod.process.id)
 	if err == nil {
@@ -130,7 +130,7 @@ func (s store) volumeRemedy() string {
 
 // remedies returns what makes the redeployed brokers lose their messages, each as sentences. Services with the same
 // cause share them.
-func (r *redeployer) remedies() (list []string) {
+func (r *containerReplacer) remedies() (list []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return wordRemedies(r.stores, r.layout.Plan.Compose.Files)
@@ -154,7 +154,7 @@ func wordRemedies(stores map[string]store, files []string) (list []string) {
 }
 
 // gaps returns a note on the redeployed brokers whose host name should have changed, and could not.
-func (r *redeployer) gaps() []gap.Gap {
+func (r *containerReplacer) gaps() []gap.Gap {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	kept := slices.DeleteFunc(slices.Sorted(maps.Keys(r.stores)), func(service string) bool {

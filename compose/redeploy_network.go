@@ -23,7 +23,7 @@ import (
 func losesHostName(s stack.Storage) bool { return !s.FixesHostName && !s.SharesNetwork }
 
 // replacePod replaces the container of a service's agent, and returns the new host name.
-func (r *redeployer) replacePod(ctx context.Context, s *service) (hostName string, err error) {
+func (r *containerReplacer) replacePod(ctx context.Context, s *service) (hostName string, err error) {
 	r.replacingPod.Lock()
 	defer r.replacingPod.Unlock()
 	var id [6]byte          // like the short id of a container, which is its default host name
@@ -47,7 +47,7 @@ func (r *redeployer) replacePod(ctx context.Context, s *service) (hostName strin
 
 // renamePod replaces the container of a service's agent by one with another host name. With keepsCanonicalName,
 // the old one's addresses resolve to the name of the service. The engine nearly always hands those out again.
-func (r *redeployer) renamePod(ctx context.Context, s *service, hostName string, keepsCanonicalName bool) error {
+func (r *containerReplacer) renamePod(ctx context.Context, s *service, hostName string, keepsCanonicalName bool) error {
 	api, p := r.engine.api, s.pod
 	old, err := api.ContainerInspect(ctx, p.owner)
 	if err != nil {

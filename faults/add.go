@@ -8,6 +8,7 @@ import "pestle/internal/worlds"
 func add() Spec {
 	return Spec{
 		Kind:     Add,
+		Noun:     "addition of a broker",
 		Class:    OfOperation,
 		Does:     "a new broker is started and added to the cluster",
 		Imitates: "an operator growing a cluster",

@@ -38,6 +38,7 @@ func IsAdmin(k Kind) bool { return k == Topics || k == Reassign || k == SetRepli
 func admin() Spec {
 	return Spec{
 		Kind:     Admin,
+		Noun:     "administrative call",
 		Class:    OfOperation,
 		Does:     "an administrative action that is specific to the system is carried out, such as a leader step-down",
 		Imitates: "routine administration",

@@ -51,33 +51,6 @@ const (
 	OfOperation Class = "operation" // an operator's procedure of several steps; see IsOperation
 )
 
-// Spec describes one kind of fault, for scenario validation and for documentation.
-type Spec struct {
-	Kind     Kind
-	Class    Class
-	Does     string   // one sentence on the fault's effect on its target
-	Imitates string   // the real-world failure that the fault models
-	Survives string   // the guarantees that must hold despite the fault
-	ForIs    string   // what a fault's duration (Fault.For) means for this kind
-	MinFor   int64    // minimum Fault.For, in ns
-	MaxFor   int64    // maximum Fault.For, in ns; 0 if the fault is instantaneous
-	Params   []Param  // parameters that the kind accepts besides its duration
-	Worlds   []string // worlds in which the fault can be injected
-	Roles    []Role   // roles of the processes that the fault can target
-
-	// Ends is true if the fault terminates the target process. After the duration
-	// Fault.For, the process is restarted or replaced.
-	Ends bool
-	// TakesAway is true if the fault can make a broker unavailable: its process is down,
-	// its disk is unusable, or it may have exited by itself.
-	TakesAway bool
-	// Cluster is true if the fault requires a cluster of several brokers.
-	Cluster bool
-	// Among restricts the fault to traffic between two processes of this role. Empty means
-	// no restriction.
-	Among Role
-}
-
 // kinds is the fault catalog. To add a kind, write its Spec in a new file and list it here.
 //
 //det:table never written
@@ -97,12 +70,18 @@ func Kinds() []Spec { return slices.Clone(kinds) }
 
 // Find returns the description of a kind.
 func Find(k Kind) (Spec, bool) {
-	for _, s := range kinds {
-		if s.Kind == k {
-			return s, true
+	for i := range kinds {
+		if kinds[i].Kind == k {
+			return kinds[i], true
 		}
 	}
 	return Spec{}, false
+}
+
+// Spec returns the description of the kind. An unknown kind has no trait.
+func (k Kind) Spec() Spec {
+	spec, _ := Find(k)
+	return spec
 }
 
 // check returns an error if f is not a valid fault of this kind.
@@ -132,23 +111,6 @@ func (s Spec) check(f Fault) error {
 		return fmt.Errorf("the limit on unavailable brokers (key \"away\") is %d; it must not be negative, and applies only to faults that take a broker down", f.Away)
 	}
 	return nil
-}
-
-// In reports whether this kind of fault can be injected in the named world: "sim",
-// "process" or "docker".
-func (s Spec) In(world string) bool { return slices.Contains(s.Worlds, world) }
-
-// BySignal reports whether signals, administrative calls or the user's programs are enough to
-// inject faults of kind k. Such faults require no privileges.
-func BySignal(k Kind) bool {
-	return slices.Contains([]Kind{Kill, Stop, Pause, Wipe, Replace, Command}, k) || IsOperation(k)
-}
-
-// ByProxy reports whether a proxy between clients and brokers can inject this kind of
-// fault. The proxy sees byte streams rather than packets, and sees no traffic between
-// brokers.
-func (s Spec) ByProxy() bool {
-	return slices.Contains([]Kind{Partition, Cut, Silence, Clog, Jam, Latency, Refuse, Reset}, s.Kind)
 }
 
 const (

@@ -19,7 +19,8 @@ func clog() Spec {
 			{Name: "bytes_per_second", Unit: InBytes, Is: "the bandwidth of the link in each direction", Min: 1, Max: 1 << 30},
 			{Name: "delay", Unit: InNanoseconds, Is: "the latency that is added to every packet", Max: minute, Optional: true},
 		},
-		Worlds: worlds.Names(),
-		Roles:  everyRole(),
+		Worlds:  worlds.Names(),
+		Roles:   everyRole(),
+		ByProxy: true,
 	}
 }

@@ -30,6 +30,8 @@ func command() Spec {
 		Worlds:    worlds.With(worlds.UserPrograms),
 		Roles:     servers(),
 		TakesAway: true,
+		BySignal:  true,
+		InProject: true,
 		Params: []Param{
 			{Name: "run", Unit: NoNumber, Is: "the program and its arguments, which are not passed to a shell"},
 			{Name: "heal", Unit: NoNumber, Is: "the program and arguments that end the fault", Optional: true},

@@ -9,6 +9,7 @@ import "pestle/internal/worlds"
 func corrupt() Spec {
 	return Spec{
 		Kind:     Corrupt,
+		Noun:     "packet corruption",
 		Class:    OfNetwork,
 		Does:     "a bit is flipped in some packets between brokers, in both directions, and the packets' checksums are recomputed",
 		Imitates: "faulty memory in a router or network card, which the network's checksums do not detect",

@@ -7,6 +7,7 @@ import "pestle/internal/worlds"
 func cpuSlow() Spec {
 	return Spec{
 		Kind:     CPUSlow,
+		Noun:     "CPU slowdown",
 		Class:    OfProcess,
 		Does:     "the process gets only a fraction of one CPU, so its computations take several times as long",
 		Imitates: "a throttled container, a noisy neighbour or an overheated CPU",
@@ -19,7 +20,8 @@ func cpuSlow() Spec {
 			// The kernel's smallest quota is 1% of a CPU.
 			{Name: "factor", Unit: InNumber, Is: "the slowdown factor: the process gets one CPU divided by this number", Min: 2, Max: 100},
 		},
-		Worlds: worlds.With(worlds.LimitsResources),
-		Roles:  everyRole(),
+		Worlds:    worlds.With(worlds.LimitsResources),
+		Roles:     everyRole(),
+		InProject: true,
 	}
 }

@@ -17,7 +17,11 @@ func cut() Spec {
 		Params: []Param{
 			{Name: "peer", Unit: NoNumber, Is: "the process at the other end of the link"},
 		},
-		Worlds: worlds.Names(),
-		Roles:  everyRole(),
+		Worlds:       worlds.Names(),
+		Roles:        everyRole(),
+		Severs:       true,
+		HoldsPackets: true,
+		Silences:     true,
+		ByProxy:      true,
 	}
 }

@@ -8,6 +8,7 @@ import "pestle/internal/worlds"
 func cutConnection() Spec {
 	return Spec{
 		Kind:     CutConnection,
+		Noun:     "cut of open connections",
 		Class:    OfNetwork,
 		Does:     "the traffic of the target's open connections is silently dropped, while new connections work",
 		Imitates: "a failure of one of several network paths, or a stalled proxy",
@@ -19,7 +20,9 @@ func cutConnection() Spec {
 			{Name: "peer", Unit: NoNumber, Is: "the process at the other end of the link (by default, every other process)", Optional: true},
 			{Name: "count", Is: "how many connections with each peer are cut, chosen at random; the default is all", Min: 1, Max: 1000, Optional: true},
 		},
-		Worlds: worlds.With(worlds.Processes),
-		Roles:  everyRole(),
+		Worlds:       worlds.With(worlds.Processes),
+		Roles:        everyRole(),
+		HoldsPackets: true,
+		Abandons:     true,
 	}
 }

@@ -7,6 +7,7 @@ import "pestle/internal/worlds"
 func diskFull() Spec {
 	return Spec{
 		Kind:     DiskFull,
+		Noun:     "full disk",
 		Class:    OfDisk,
 		Does:     "the disk has no space to create or extend a file",
 		Imitates: "a full disk or an exceeded quota",
@@ -19,5 +20,6 @@ func diskFull() Spec {
 		Roles:    brokersOnly(),
 
 		TakesAway: true,
+		Fails:     Writes,
 	}
 }

@@ -20,5 +20,6 @@ func diskReadError() Spec {
 		},
 		Worlds: worlds.Names(),
 		Roles:  brokersOnly(),
+		Fails:  Reads,
 	}
 }

@@ -6,6 +6,7 @@ import "pestle/internal/worlds"
 func diskSlow() Spec {
 	return Spec{
 		Kind:     DiskSlow,
+		Noun:     "slow disk",
 		Class:    OfDisk,
 		Does:     "every disk operation takes several times as long",
 		Imitates: "a failing disk, a noisy neighbour or a RAID rebuild",
@@ -16,7 +17,8 @@ func diskSlow() Spec {
 		Params: []Param{
 			{Name: "factor", Unit: InNumber, Is: "the factor by which disk operations are slower", Min: 2, Max: 10_000},
 		},
-		Worlds: worlds.Names(),
-		Roles:  brokersOnly(),
+		Worlds:     worlds.Names(),
+		Roles:      brokersOnly(),
+		DelaysDisk: true,
 	}
 }

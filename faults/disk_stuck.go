@@ -6,6 +6,7 @@ import "pestle/internal/worlds"
 func diskStuck() Spec {
 	return Spec{
 		Kind:     DiskStuck,
+		Noun:     "stuck disk",
 		Class:    OfDisk,
 		Does:     "every disk operation hangs",
 		Imitates: "a hung storage network or a controller reset",
@@ -16,6 +17,7 @@ func diskStuck() Spec {
 		Worlds:   worlds.Names(),
 		Roles:    brokersOnly(),
 
-		TakesAway: true,
+		TakesAway:  true,
+		DelaysDisk: true,
 	}
 }

@@ -8,6 +8,7 @@ import "pestle/internal/worlds"
 func diskWriteShort() Spec {
 	return Spec{
 		Kind:     DiskWriteShort,
+		Noun:     "short write",
 		Class:    OfDisk,
 		Does:     "the next writes fail after writing only part of their data",
 		Imitates: "an exceeded quota or a device error in the middle of a write",
@@ -23,5 +24,6 @@ func diskWriteShort() Spec {
 		Roles:  brokersOnly(),
 
 		TakesAway: true,
+		Fails:     Writes,
 	}
 }

@@ -25,8 +25,8 @@
 // # Adding a fault
 //
 // Add a file named after the kind, and a line to the list in catalog.go. A new parameter is a
-// field in fault.go. Fill in the file's Spec, and implement the fault in each world that supports
-// it:
+// field in fault.go. Fill in the file's Spec, from whose traits the planner, the checker and the
+// reports learn what the fault does. Then implement the fault in each world that supports it:
 //
 //   - For sim: sim/inject*.go.
 //   - For process: an inject.Injector, chosen in run/process/injector.go.

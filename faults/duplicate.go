@@ -7,6 +7,7 @@ import "pestle/internal/worlds"
 func duplicate() Spec {
 	return Spec{
 		Kind:     Duplicate,
+		Noun:     "packet duplication",
 		Class:    OfNetwork,
 		Does:     "some packets arrive twice, in both directions; TCP hides this from the application",
 		Imitates: "a routing loop or a spurious retransmission",

@@ -27,5 +27,6 @@ func fsyncError() Spec {
 		Roles:  brokersOnly(),
 
 		TakesAway: true,
+		Fails:     Syncs,
 	}
 }

@@ -8,6 +8,7 @@ import "pestle/internal/worlds"
 func halfOpen() Spec {
 	return Spec{
 		Kind:     HalfOpen,
+		Noun:     "half-open connection",
 		Class:    OfNetwork,
 		Does:     "every connection of the target is dropped on its side only, so its peers are left with half-open connections",
 		Imitates: "a peer that crashed and rebooted, or a firewall that drops packets",
@@ -17,5 +18,6 @@ func halfOpen() Spec {
 		MaxFor:   10 * minute,
 		Worlds:   worlds.Names(),
 		Roles:    everyRole(),
+		Abandons: true,
 	}
 }

@@ -17,7 +17,10 @@ func jam() Spec {
 		Params: []Param{
 			{Name: "peer", Unit: NoNumber, Is: "the process at the other end of the link (by default, every other process)", Optional: true},
 		},
-		Worlds: worlds.Names(),
-		Roles:  everyRole(),
+		Worlds:       worlds.Names(),
+		Roles:        everyRole(),
+		Severs:       true,
+		HoldsPackets: true,
+		ByProxy:      true,
 	}
 }

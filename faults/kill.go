@@ -21,6 +21,9 @@ func kill() Spec {
 
 		Ends:      true,
 		TakesAway: true,
+		BySignal:  true,
+		InProject: true,
+		Commands:  []string{"kill", "start"},
 		Params: []Param{
 			{Name: "count", Is: "how many more times the process is killed while it restarts", Max: 20, Optional: true},
 		},

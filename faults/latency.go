@@ -7,6 +7,7 @@ import "pestle/internal/worlds"
 func latency() Spec {
 	return Spec{
 		Kind:     Latency,
+		Noun:     "network latency",
 		Class:    OfNetwork,
 		Does:     "packets are delayed in both directions",
 		Imitates: "a long route or queueing in a switch",
@@ -19,7 +20,8 @@ func latency() Spec {
 			{Name: "delay", Unit: InNanoseconds, Is: "the latency that is added to every packet", Min: microsecond, Max: minute},
 			{Name: "jitter", Unit: InNanoseconds, Is: "the maximum extra latency, which is drawn for each packet", Max: minute, Optional: true},
 		},
-		Worlds: worlds.Names(),
-		Roles:  everyRole(),
+		Worlds:  worlds.Names(),
+		Roles:   everyRole(),
+		ByProxy: true,
 	}
 }

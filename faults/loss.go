@@ -7,6 +7,7 @@ import "pestle/internal/worlds"
 func loss() Spec {
 	return Spec{
 		Kind:     Loss,
+		Noun:     "packet loss",
 		Class:    OfNetwork,
 		Does:     "some packets are dropped in both directions; TCP retransmits them, so the application sees a delay",
 		Imitates: "a bad cable or an overflowing queue",

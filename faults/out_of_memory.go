@@ -9,6 +9,7 @@ import "pestle/internal/worlds"
 func outOfMemory() Spec {
 	return Spec{
 		Kind:     OutOfMemory,
+		Noun:     "out-of-memory kill",
 		Class:    OfProcess,
 		Does:     "the kernel's OOM killer kills the process, which is then restarted",
 		Imitates: "a memory limit that is too low, a leak, or another process that uses all memory",
@@ -21,5 +22,6 @@ func outOfMemory() Spec {
 
 		Ends:      true,
 		TakesAway: true,
+		InProject: true,
 	}
 }

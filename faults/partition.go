@@ -24,8 +24,11 @@ func partition() Spec {
 			{Name: "side", Unit: NoNumber, Is: "the processes on one side of the partition, or for a ring partition their order in the ring; chosen at random", Optional: true},
 			{Name: "among", Unit: NoNumber, Is: "which processes the partition splits; if the target is a broker of a cluster, it splits only the brokers", Optional: true},
 		},
-		Worlds: worlds.Names(),
-		Roles:  everyRole(),
+		Worlds:       worlds.Names(),
+		Roles:        everyRole(),
+		Severs:       true,
+		HoldsPackets: true,
+		ByProxy:      true,
 	}
 }
 

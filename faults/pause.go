@@ -21,5 +21,10 @@ func pause() Spec {
 		Roles:  everyRole(),
 
 		TakesAway: true,
+		Pauses:    true,
+		Silences:  true,
+		BySignal:  true,
+		InProject: true,
+		Commands:  []string{"pause", "resume"},
 	}
 }

@@ -29,6 +29,8 @@ func powerLoss() Spec {
 
 		Ends:      true,
 		TakesAway: true,
+		CutsPower: true,
+		InProject: true,
 		Params: []Param{
 			{Name: "count", Is: "how many times the broker is then killed with SIGKILL while it restarts", Max: 20, Optional: true},
 			{Name: "model", Unit: NoNumber, Is: "posix also tears unsynced writes, and undoes creations, renames and removals whose directory was not synced; untorn does only the latter; total undoes everything that was not synced; without a model, the process world loses only what ext4 loses", Optional: true},

@@ -8,6 +8,7 @@ import "pestle/internal/worlds"
 func reassign() Spec {
 	return Spec{
 		Kind:     Reassign,
+		Noun:     "reassignment of replicas",
 		Class:    OfOperation,
 		Does:     "the topic's replicas are moved off the broker or, if every broker needs a replica, its leadership is",
 		Imitates: "an operator or a balancer moving partitions",

@@ -18,10 +18,10 @@ func redeploy() Spec {
 		Worlds:   []string{worlds.Docker},
 		Roles:    brokersOnly(),
 
-		Ends:      true,
-		TakesAway: true,
+		Ends:         true,
+		TakesAway:    true,
+		Graceful:     true,
+		NewContainer: true,
+		InProject:    true,
 	}
 }
-
-// IsStop reports whether a kind of fault ends its target gracefully.
-func IsStop(k Kind) bool { return k == Stop || k == Redeploy }

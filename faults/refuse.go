@@ -8,6 +8,7 @@ import "pestle/internal/worlds"
 func refuse() Spec {
 	return Spec{
 		Kind:     Refuse,
+		Noun:     "connection refusal",
 		Class:    OfNetwork,
 		Does:     "the target's connections are reset, and new connections are refused",
 		Imitates: "a firewall rule that rejects packets, or a temporarily closed port",
@@ -18,7 +19,9 @@ func refuse() Spec {
 		Params: []Param{
 			{Name: "peer", Unit: NoNumber, Is: "the process at the other end of the link (by default, every other process)", Optional: true},
 		},
-		Worlds: worlds.Names(),
-		Roles:  servers(),
+		Worlds:  worlds.Names(),
+		Roles:   servers(),
+		Severs:  true,
+		ByProxy: true,
 	}
 }

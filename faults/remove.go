@@ -8,6 +8,7 @@ import "pestle/internal/worlds"
 func remove() Spec {
 	return Spec{
 		Kind:     Remove,
+		Noun:     "removal of a broker",
 		Class:    OfOperation,
 		Does:     "the broker is removed from the cluster, and then stopped permanently",
 		Imitates: "an operator shrinking a cluster or retiring a machine",

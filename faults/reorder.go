@@ -8,6 +8,7 @@ import "pestle/internal/worlds"
 func reorder() Spec {
 	return Spec{
 		Kind:     Reorder,
+		Noun:     "packet reordering",
 		Class:    OfNetwork,
 		Does:     "some packets are delayed and overtaken, in both directions; TCP restores the order, so the application sees a delay",
 		Imitates: "routes of different lengths, or a network card with several queues",

@@ -9,6 +9,7 @@ import "pestle/internal/worlds"
 func replace() Spec {
 	return Spec{
 		Kind:      Replace,
+		Noun:      "replacement",
 		Class:     OfMedia,
 		Does:      "the broker is killed permanently, and a new broker with a new id joins in its place",
 		Imitates:  "an operator replacing a lost machine",
@@ -20,6 +21,8 @@ func replace() Spec {
 		Roles:     brokersOnly(),
 		Ends:      true,
 		TakesAway: true,
+		Erases:    true,
+		BySignal:  true,
 		Cluster:   true,
 	}
 }

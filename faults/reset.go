@@ -7,6 +7,7 @@ import "pestle/internal/worlds"
 func reset() Spec {
 	return Spec{
 		Kind:     Reset,
+		Noun:     "connection reset",
 		Class:    OfNetwork,
 		Does:     "every connection of the target is reset at both ends, and data in transit is lost",
 		Imitates: "a firewall or load balancer that resets connections",
@@ -16,5 +17,6 @@ func reset() Spec {
 		MaxFor:   0,
 		Worlds:   worlds.Names(),
 		Roles:    everyRole(),
+		ByProxy:  true,
 	}
 }

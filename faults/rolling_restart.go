@@ -7,15 +7,16 @@ import "pestle/internal/worlds"
 // ready again.
 func rollingRestart() Spec {
 	return Spec{
-		Kind:     RollingRestart,
-		Class:    OfOperation,
-		Does:     "the brokers are stopped gracefully and restarted, one at a time; each restart waits until all brokers have caught up",
-		Imitates: "a configuration change, or patching every machine",
-		Survives: "no acknowledged message is lost, and each broker comes back and catches up",
-		ForIs:    "the time between each broker's exit and its restart",
-		MaxFor:   10 * minute,
-		Worlds:   worlds.Names(),
-		Roles:    brokersOnly(),
+		Kind:      RollingRestart,
+		Class:     OfOperation,
+		Does:      "the brokers are stopped gracefully and restarted, one at a time; each restart waits until all brokers have caught up",
+		Imitates:  "a configuration change, or patching every machine",
+		Survives:  "no acknowledged message is lost, and each broker comes back and catches up",
+		ForIs:     "the time between each broker's exit and its restart",
+		MaxFor:    10 * minute,
+		Worlds:    worlds.Names(),
+		Roles:     brokersOnly(),
+		InProject: true,
 		Params: []Param{
 			{Name: "count", Is: "the number of brokers to restart; the default is all", Min: 1, Max: maxPerOperation, Optional: true},
 			drainFirst(),

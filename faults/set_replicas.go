@@ -8,6 +8,7 @@ import "pestle/internal/worlds"
 func setReplicas() Spec {
 	return Spec{
 		Kind:     SetReplicas,
+		Noun:     "change of the replica count",
 		Class:    OfOperation,
 		Does:     "the number of replicas of the workload's topic is changed",
 		Imitates: "an operator scaling a topic down or up",

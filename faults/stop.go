@@ -21,5 +21,9 @@ func stop() Spec {
 
 		Ends:      true,
 		TakesAway: true,
+		Graceful:  true,
+		BySignal:  true,
+		InProject: true,
+		Commands:  []string{"stop", "start"},
 	}
 }

@@ -8,6 +8,7 @@ import "pestle/internal/worlds"
 func topics() Spec {
 	return Spec{
 		Kind:     Topics,
+		Noun:     "change of other topics",
 		Class:    OfOperation,
 		Does:     "topics beside the workload's are created, deleted or re-created, and each new topic gets a few messages",
 		Imitates: "other teams using the same cluster, and deployments that re-create their topics",

@@ -20,6 +20,8 @@ func wipe() Spec {
 		Roles:     brokersOnly(),
 		Ends:      true,
 		TakesAway: true,
+		Erases:    true,
+		BySignal:  true,
 		Cluster:   true,
 	}
 }

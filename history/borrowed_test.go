@@ -27,7 +27,6 @@ var plainUses = map[string]string{
 	"checker keptMessages.attempted":                       "Size",
 	"checker message.sameContent":                          "Size",
 	"checker noDataCorruption.consumed":                    "Size",
-	"checker outages.attempted":                            "Size",
 	"checker punctual.consumed":                            "Size",
 	"checker retryable":                                    "Defer Size",
 	"checker run.joinBatch":                                "Defer",

@@ -55,7 +55,7 @@ func (t *storyBuilder) addBrokerSteps(moments []history.Moment, effective []effe
 		switch {
 		case m.Code == history.MomentProcessEnded:
 			t.addLostMessages(m, slices.ContainsFunc(effective, func(f effectiveFault) bool {
-				return f.kind == string(faults.PowerLoss) && f.from == m.T && f.links[0][0] == m.Who
+				return faults.Kind(f.kind).Spec().CutsPower && f.from == m.T && f.links[0][0] == m.Who
 			}))
 		case m.Code == history.MomentChannelLost:
 			if m.Channel == t.channel {

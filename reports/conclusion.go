@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"pestle/checker"
+	"pestle/hazards"
 	"pestle/internal/format"
 	"pestle/internal/gap"
 	"pestle/internal/worlds"
@@ -185,11 +186,12 @@ func (r Run) isNarrowed() bool { return strings.Contains(r.Command, " --only ") 
 
 // splitRemedies returns the project's remedies, which are all about outages, as those for the main
 // violation or those for a further finding. It returns none if the diagnosis already names the setting,
-// unless a redeploy is suspected: no setting of a broker says what its container keeps.
+// unless a hazard of the project is suspected: no setting of a broker says what its container keeps.
 func (r Run) splitRemedies(verdict checker.Verdict) (main, further []string) {
 	failures := r.hazards(verdict).Failures()
-	suspectsRedeploy := slices.Contains(slices.Concat(failures.Failed, failures.Suspected), checker.HazardRedeploy)
-	if r.hasLossySetting() && !suspectsRedeploy {
+	isOfProject := func(name string) bool { return hazards.Find(name).Needs.Project }
+	suspectsProject := slices.ContainsFunc(slices.Concat(failures.Failed, failures.Suspected), isOfProject)
+	if r.hasLossySetting() && !suspectsProject {
 		return nil, nil
 	}
 	if r.service(verdict).Remarks().MayFollowOutage {

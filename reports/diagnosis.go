@@ -297,7 +297,7 @@ func (f *brokerFailure) outage() (worst target.Outage) {
 		if x.threatensData() || x.kind == string(faults.Partition) {
 			worst = max(worst, target.BrokerEnded)
 		}
-		if x.kind != string(faults.PowerLoss) {
+		if !faults.Kind(x.kind).Spec().CutsPower {
 			continue
 		}
 		worst = max(worst, target.PowerWasLost)

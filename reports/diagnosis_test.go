@@ -59,7 +59,7 @@ func (c *brokerCase) fails(slug string, violations ...checker.Violation) (Run, c
 		{Slug: slug, Required: true, Status: checker.Fail, Total: int64(len(violations)), Violations: violations},
 	}}
 	if len(c.plan.Episodes) > 0 {
-		for _, name := range []string{checker.HazardNodeCrash, checker.HazardPowerLoss, checker.HazardGracefulStop} {
+		for _, name := range []string{"node-crash", "power-loss", "graceful-stop"} {
 			verdict.Hazards = append(verdict.Hazards, checker.Hazard{Name: name, Tested: true, Count: 1})
 		}
 	}

@@ -113,7 +113,7 @@ func (e Episode) describeMet() string {
 		return "it did not run"
 	case e.Ended == faults.Never:
 		return "the run ended first"
-	case !e.Struck && e.Blow != scenarios.NoBlow:
+	case !e.Struck && e.Blow != faults.None:
 		return "its blow had no effect"
 	case e.lacksImpairment():
 		return "its impairment had no effect"

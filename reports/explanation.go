@@ -110,7 +110,7 @@ func (f *brokerFailure) asItHappened(number int, e scenarios.Episode) scenarios.
 	tookEffect := func(ref int) bool {
 		return slices.ContainsFunc(f.effective, func(x effectiveFault) bool { return x.ref == ref })
 	}
-	if e.Impairment != "" && e.Blow != scenarios.NoBlow && !slices.ContainsFunc(impairmentsOf(f.plan, number), tookEffect) {
+	if e.Impairment != "" && e.Blow != faults.None && !slices.ContainsFunc(impairmentsOf(f.plan, number), tookEffect) {
 		e = e.WithoutImpairment()
 	}
 	return e

@@ -131,7 +131,7 @@ func TestALossOfDirectoriesIsOnlySuspected(t *testing.T) {
 			c.events[i].Text = history.UndoesDirectories
 		}
 	}
-	verdict.Hazards = append(verdict.Hazards, checker.Hazard{Name: checker.HazardDirectoryLoss, Tested: true})
+	verdict.Hazards = append(verdict.Hazards, checker.Hazard{Name: "directory-loss", Tested: true})
 	run.Explain(c.plan, verdict, c.walk)
 	if text := summaryWords(t, run, verdict); !strings.Contains(text, "power-loss (failed), graceful-stop, directory-loss (suspected)") {
 		t.Errorf("the summary is:\n%s", text)
@@ -165,7 +165,7 @@ func TestThePageGivesAFailedHazardNoTick(t *testing.T) {
 func TestHazardsAreUndecidedIfAFailureKeptTheRunFromCheckingForLoss(t *testing.T) {
 	c := newBrokerCase("redis", nil).episode(2, faults.PowerLoss).note(4, history.NoteExited, badFile)
 	run, verdict := c.fails(checker.ComesBack, checker.Violation{T: 4 * second, Code: "broker-exited", Detail: "broker-1 exited"})
-	verdict.Hazards = []checker.Hazard{{Name: checker.HazardNodeCrash}, {Name: checker.HazardPowerLoss}}
+	verdict.Hazards = []checker.Hazard{{Name: "node-crash"}, {Name: "power-loss"}}
 	verdict.Properties = append(verdict.Properties, checker.Property{Slug: checker.NoDataLoss, Status: checker.Inconclusive})
 	if text := summaryWords(t, run, verdict); !strings.Contains(text, "tested power-loss (failed); the other hazards are undecided") {
 		t.Errorf("the summary is:\n%s", text)

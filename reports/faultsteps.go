@@ -216,7 +216,7 @@ func (f *effectiveFault) name() string {
 
 // noun describes the fault without its targets, such as "power loss".
 func (f *effectiveFault) noun() string {
-	return strings.TrimSpace(cmp.Or(nouns[faults.Kind(f.kind)], strings.ReplaceAll(f.kind, "-", " ")) + " " + f.call)
+	return strings.TrimSpace(faults.Kind(f.kind).Name() + " " + f.call)
 }
 
 // indefiniteName returns the fault's noun with its article, short enough for a headline.

@@ -6,7 +6,7 @@ import (
 
 	"pestle/checker"
 	"pestle/faults"
-	"pestle/scenarios"
+	"pestle/hazards"
 )
 
 // HazardFailures names the hazards under which a broker failed.
@@ -77,7 +77,7 @@ func (f *brokerFailure) failedHazards(applicable []checker.Hazard, others []Susp
 		isInEverySuspect := len(met) > 0 && !slices.ContainsFunc(met, lacks)
 		isCertain := f.provesFailureOf(h) || has(elsewhere) || isInEverySuspect && lacks(survived)
 		switch {
-		case isCertain && h.Name != checker.HazardDirectoryLoss: // a history cannot tell that from the power loss itself
+		case isCertain && !hazards.Find(h.Name).Blame.Uncertain:
 			found.Failed = append(found.Failed, h.Name)
 		case isCertain, slices.ContainsFunc(met[:min(len(met), few)], has):
 			found.Suspected = append(found.Suspected, h.Name)
@@ -108,87 +108,39 @@ func (f *brokerFailure) survivedBefore(met [][]string) (names []string) {
 
 // provesFailureOf reports whether the violation concerns a hazard that needs no fault.
 func (f *brokerFailure) provesFailureOf(h checker.Hazard) bool {
-	switch h.Name {
-	case checker.HazardReplicaRead:
-		return f.first.Code == checker.CauseMissingOnReplica
-	case checker.HazardLeaseExpiry: // a message is stranded, and no fault came after its delivery
-		return h.Tested && f.slug == checker.Drain && len(f.suspects) == 0
-	}
-	return false
+	concerns := hazards.Find(h.Name).Blame.Violation
+	return concerns != nil && concerns(hazards.Violation{Property: f.slug, Cause: f.first.Code, Suspects: len(f.suspects), Tested: h.Tested})
 }
 
 // hazardsOf returns the names of the hazards that the faults of a suspect bring about.
 func (f *brokerFailure) hazardsOf(s Suspect) (names []string) {
-	if blow := f.fault(s.Fault); !blow.hitsBroker() {
-		role, _ := faults.RoleOf(blow.links[0][0])
-		episode, _ := f.episode(s.Episode)
-		switch {
-		case role == faults.Consumer && s.Kind == faults.Kill:
-			return []string{checker.HazardRedelivery}
-		case episode.FreezesConsumer():
-			return []string{checker.HazardLeaseExpiry}
-		}
-		return nil
+	episode, _ := f.episode(s.Episode)
+	suspect := hazards.Suspect{Spec: s.Kind.Spec(), Hits: faults.Broker, Queue: episode.Queue, MainFault: episode.Blow, Victim: episode.Victim}
+	main := f.fault(s.Fault)
+	if !main.hitsBroker() {
+		suspect.Hits, _ = faults.RoleOf(main.links[0][0])
+		return hazards.BlamedForSuspect(suspect)
 	}
 	for _, x := range f.faultsOf(s) {
-		isOutweighed := s.Kind == faults.PowerLoss && (faults.Kind(x.kind) == faults.Kill || faults.Kind(x.kind) == faults.Stop)
+		spec := faults.Kind(x.kind).Spec()
+		isOutweighed := suspect.Spec.CutsPower && spec.Ends && !spec.CutsPower
 		if x.hitsBroker() && !isOutweighed {
 			names = append(names, f.hazardsOfFault(&x)...)
 		}
 	}
-	episode, _ := f.episode(s.Episode)
-	if episode.Queue == faults.Delayed && (s.Kind == faults.Kill || s.Kind == faults.PowerLoss) {
-		names = append(names, checker.HazardDelayedMessages)
-	}
-	if episode.Queue == faults.Large {
-		names = append(names, checker.HazardLargeBacklog)
-	}
-	if episode.Victim == faults.Leader && episode.Blow != scenarios.NoBlow {
-		names = append(names, checker.HazardLeaderChange)
-	}
-	return names
+	return append(names, hazards.BlamedForSuspect(suspect)...)
 }
 
-func (f *brokerFailure) hazardsOfFault(x *effectiveFault) (names []string) {
-	size, hit := f.plan.Target.Size(), f.brokersHitWith(x)
-	ofNodeOrCluster := func(node, cluster string) string {
-		if size > 1 && hit >= size {
-			return cluster
-		}
-		return node
-	}
-	switch faults.Kind(x.kind) {
-	case faults.Kill, faults.OutOfMemory:
-		names = append(names, ofNodeOrCluster(checker.HazardNodeCrash, checker.HazardClusterCrash))
-	case faults.PowerLoss:
-		names = append(names, ofNodeOrCluster(checker.HazardPowerLoss, checker.HazardClusterPowerLoss))
-	case faults.Stop:
-		names = append(names, checker.HazardGracefulStop)
-	case faults.Redeploy:
-		names = append(names, checker.HazardRedeploy)
-	case faults.DiskFull, faults.DiskWriteShort:
-		return []string{checker.HazardWriteError}
-	case faults.FsyncError:
-		return []string{checker.HazardSyncError}
-	case faults.DiskReadError:
-		return []string{checker.HazardReadError}
-	case faults.Reset, faults.HalfOpen, faults.CutConnection, faults.Jam, faults.Refuse:
-		if slices.ContainsFunc(x.processes(), func(name string) bool { return !isBroker(name) }) {
-			return []string{checker.HazardConnectionLoss}
-		}
-		return nil
-	case faults.Partition:
-		return []string{checker.HazardPartition}
-	default:
-		return nil
-	}
-	if x.undoesDirectories && hit >= size {
-		names = append(names, checker.HazardDirectoryLoss)
-	}
-	if recovery := f.plan.Phases.Recovery; 2*hit < size && recovery > 0 && x.to-x.from > recovery {
-		names = append(names, checker.HazardLongOutage)
-	}
-	return names
+func (f *brokerFailure) hazardsOfFault(x *effectiveFault) []string {
+	recovery := f.plan.Phases.Recovery
+	return hazards.BlamedFor(hazards.Struck{
+		Spec:              faults.Kind(x.kind).Spec(),
+		Brokers:           f.plan.Target.Size(),
+		Hit:               f.brokersHitWith(x),
+		HitsClient:        slices.ContainsFunc(x.processes(), func(name string) bool { return !isBroker(name) }),
+		OutlastsRecovery:  recovery > 0 && x.to-x.from > recovery,
+		UndoesDirectories: x.undoesDirectories,
+	})
 }
 
 // brokersHitWith returns how many brokers had a fault of the same kind during a fault, including its own.

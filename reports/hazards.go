@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"pestle/checker"
+	"pestle/hazards"
 	"pestle/internal/format"
 	"pestle/internal/gap"
 	"pestle/internal/worlds"
@@ -59,7 +60,7 @@ func (list Hazards) Tested() string {
 
 // HazardGap returns the gap of a hazard that was not tested.
 func HazardGap(h checker.Hazard) subject.Gap {
-	reason := "No run showed this situation: " + checker.FindHazard(h.Name).Means + ". " + cmp.Or(Obstacle(h), whyUntested(h))
+	reason := "No run showed this situation: " + hazards.Find(h.Name).Means + ". " + cmp.Or(Obstacle(h), whyUntested(h))
 	return gap.New(gap.Hazard, h.Name, strings.TrimSpace(reason)).WithSwitch(waysToTest(h))
 }
 
@@ -103,12 +104,12 @@ func waysToTest(h checker.Hazard) string {
 	case h.Needs == checker.NeedsPermission:
 		return "run with " + h.Switch
 	}
-	return "run with " + cmp.Or(h.Switch, "--set faults=hazards") + ", or add " + checker.FindHazard(h.Name).Example
+	return "run with " + cmp.Or(h.Switch, "--set faults=hazards") + ", or add " + hazards.Find(h.Name).Example
 }
 
 // HazardRow is one hazard on a page.
 type HazardRow struct {
-	checker.HazardEntry
+	hazards.Hazard
 	Status  checker.HazardStatus
 	Outcome Outcome // for its color and glyph; "" if it was not tested
 	Result  string  // its status, and how often it was tested
@@ -118,7 +119,7 @@ type HazardRow struct {
 // Rows returns the rows of a page's table.
 func (list Hazards) Rows() (rows []HazardRow) {
 	for _, h := range list {
-		row := HazardRow{HazardEntry: checker.FindHazard(h.Name), Status: h.Status, Result: string(h.Status)}
+		row := HazardRow{Hazard: hazards.Find(h.Name), Status: h.Status, Result: string(h.Status)}
 		switch h.Status {
 		case checker.HazardFailed:
 			row.Outcome = Failed
@@ -158,7 +159,7 @@ func (list Hazards) Warnings(recovery int64) (warnings []string) {
 }
 
 // hazards returns the summary's line with the tested hazards, and its line with the others. A pass
-// also gets the key that reads the replicas, if nothing but that key was missing.
+// also gets the hints of the hazards that it only did not ask for.
 func (s *summary) hazards() string {
 	list := s.run.hazards(s.verdict)
 	if len(list) == 0 || s.run.Outcome(s.verdict) == HarnessError {
@@ -175,12 +176,15 @@ func (s *summary) hazards() string {
 	if untested := list.Untested().Names(); untested != "" {
 		text += labelled("not tested", untested)
 	}
-	unasked := func(h checker.Hazard) bool {
-		return h.Name == checker.HazardReplicaRead && h.Needs == checker.NeedsEpisodes && h.Why == ""
+	seesEverything := worlds.IsSimulated(s.run.World) // such as the state of every replica
+	if s.run.Outcome(s.verdict) != Passed || seesEverything {
+		return text
 	}
-	comparesStates := worlds.IsSimulated(s.run.World) // the simulator sees every replica
-	if s.run.Outcome(s.verdict) == Passed && !comparesStates && slices.ContainsFunc(list, unasked) {
-		text += labelled("hint", "The run has not tested whether every replica stores the backlog. Use --set phases.read_replicas=on.")
+	for _, h := range list {
+		hint, isUnasked := hazards.Find(h.Name).Hint, h.Needs == checker.NeedsEpisodes && h.Why == ""
+		if hint != "" && isUnasked {
+			text += labelled("hint", hint)
+		}
 	}
 	return text
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"pestle/checker"
-	"pestle/faults"
 	"pestle/internal/format"
 
 	"pestle/reports/page"
@@ -19,21 +18,6 @@ func headlineOf(slug string) string {
 		}
 	}
 	return ""
-}
-
-// nouns holds a noun phrase for each fault kind whose name does not read well in a
-// sentence.
-var nouns = map[faults.Kind]string{
-	faults.Replace: "replacement", faults.OutOfMemory: "out-of-memory kill", faults.CPUSlow: "CPU slowdown",
-	faults.RollingRestart: "rolling restart", faults.Add: "addition of a broker", faults.Remove: "removal of a broker",
-	faults.Topics: "change of other topics", faults.Reassign: "reassignment of replicas",
-	faults.SetReplicas: "change of the replica count", faults.Admin: "administrative call",
-	faults.DiskFull: "full disk", faults.DiskSlow: "slow disk", faults.DiskStuck: "stuck disk", faults.DiskReadError: "disk read error",
-	faults.DiskWriteShort: "short write", faults.FsyncError: "fsync error",
-	faults.Latency: "network latency", faults.Loss: "packet loss", faults.Reorder: "packet reordering",
-	faults.Duplicate: "packet duplication", faults.Corrupt: "packet corruption",
-	faults.Refuse: "connection refusal", faults.Reset: "connection reset", faults.HalfOpen: "half-open connection",
-	faults.CutConnection: "cut of open connections",
 }
 
 // describeViolation returns one sentence that says what went wrong.

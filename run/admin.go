@@ -131,7 +131,7 @@ func (m *Machine) startTaskStep(o *operation, s *step) bool {
 // destroysData reports whether a fault of this kind can destroy data that is safe only
 // because other brokers have it too.
 func destroysData(s faults.Spec) bool {
-	return s.Loses() || s.Kind == faults.PowerLoss || s.Kind == faults.FsyncError
+	return s.Loses() || s.CutsPower || s.Fails == faults.Syncs
 }
 
 // tooFewReplicas reports whether a fault must be skipped, because it could destroy data of

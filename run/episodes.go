@@ -155,7 +155,7 @@ func (m *Machine) mayStart(s episodeStep) bool {
 	if !m.meetsAll(s.faults[0].Await, &m.episodes.wait, nil) {
 		return false
 	}
-	if e := &m.episodes.current; e.Blow == scenarios.NoBlow && e.lastStep == nil { // a link's effect is reported late
+	if e := &m.episodes.current; e.Blow == faults.None && e.lastStep == nil { // a link's effect is reported late
 		e.met = m.messagesIn(e.Queue, m.now)
 	}
 	if s.faults[0].IfUnserved && m.serves() {
@@ -237,9 +237,9 @@ func (m *Machine) episodeFaultTookEffect(a *action, at int64) {
 		e.impairedAt = cmp.Or(e.impairedAt, m.now)
 	}
 	e.disturbedAt = m.now
-	strikesConsumer := e.Victim == scenarios.VictimConsumer && a.on.Role == faults.Consumer
+	strikesConsumer := e.Victim == faults.VictimConsumer && a.on.Role == faults.Consumer
 	switch {
-	case e.Blow == scenarios.NoBlow: // its last fault meets the producers
+	case e.Blow == faults.None: // its last fault meets the producers
 		e.struckAt = cmp.Or(at, m.now)
 	case e.struckAt == 0 && (a.isBlow() || strikesConsumer):
 		e.struckAt = cmp.Or(at, m.now)
@@ -261,8 +261,7 @@ func (m *Machine) episodeFaultEnded(a *action) {
 // exit at a disk error just before the crash, and a power loss would then test nothing.
 func (a *action) mayRepeat() bool {
 	const mostRepeats = 2
-	isCrash := a.fault.Kind == faults.Kill || a.fault.Kind == faults.PowerLoss
-	return a.fault.IsStep() && a.isBlow() && isCrash && len(a.affected) == 0 && a.repeats < mostRepeats
+	return a.fault.IsStep() && a.isBlow() && a.spec.Crashes() && len(a.affected) == 0 && a.repeats < mostRepeats
 }
 
 // cameTooLate reports whether the target of such a crash has exited by itself.

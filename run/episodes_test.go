@@ -145,7 +145,7 @@ func TestAKillForGoodHitsTheConsumerThatHoldsMessages(t *testing.T) {
 
 func TestAFrozenConsumerGoesOnOnceAnotherHasItsMessages(t *testing.T) {
 	plan := episodePlan(until(stepOf(1, 1000, faults.Pause, "consumer-a-1", twoOf(faults.Held)), faults.TakenOver))
-	plan.Episodes[0] = scenarios.Episode{Queue: faults.Held, Blow: faults.Pause, Victim: scenarios.VictimConsumer, Channel: "a"}
+	plan.Episodes[0] = scenarios.Episode{Queue: faults.Held, Blow: faults.Pause, Victim: faults.VictimConsumer, Channel: "a"}
 	play(t, withTwoHolders(t, plan), []script{
 		{1100, "delivered m2 consumer-a-2", "impose pause"},
 		{1200, "touched 1 consumer-a-2", "pause effective of consumer-a-2, settling consumer-a-2"},

@@ -148,7 +148,7 @@ func (m *Machine) inject(f faults.Fault) {
 	if f.Overlap && a.spec.Ends && !p.running && p.restartAt != never {
 		m.start(p) // the fault that f overlaps made the process exit, and f must not miss it
 	}
-	if p.incarnations == 0 || p.retired || !p.running && (a.spec.Ends || f.Kind == faults.Pause) {
+	if p.incarnations == 0 || p.retired || !p.running && (a.spec.Ends || a.spec.Pauses) {
 		m.scheduler.Missed(f.Ref, m.planTime(m.now), faults.ReasonTargetAbsent)
 		return
 	}
@@ -159,7 +159,7 @@ func (m *Machine) inject(f faults.Fault) {
 	p.hindered = p.hindered || f.FailsCall()
 	m.actions = append(m.actions, a)
 	m.episodes.injected(a)
-	a.withheld = faults.IsStop(f.Kind) && m.mayMissStop(p)
+	a.withheld = a.spec.Graceful && m.mayMissStop(p)
 	if !a.withheld {
 		m.impose(a)
 	}
@@ -169,7 +169,7 @@ func (m *Machine) inject(f faults.Fault) {
 func (m *Machine) impose(a *action) {
 	if a.spec.Ends {
 		by := Killed
-		if faults.IsStop(a.fault.Kind) {
+		if a.spec.Graceful {
 			by = InOrder
 			a.on.stopMayBeLost = m.waits.slowStarts && a.on.Role == faults.Broker && !a.on.ready
 		}
@@ -371,11 +371,11 @@ func (m *Machine) recordFault(a *action, edge string, at link, t int64) {
 func (m *Machine) variantOf(a *action, edge string) string {
 	switch f := a.fault; {
 	case edge != history.EdgeEffective:
-	case f.Kind == faults.PowerLoss && m.undoesDirectories != nil && m.undoesDirectories(f):
+	case a.spec.CutsPower && m.undoesDirectories != nil && m.undoesDirectories(f):
 		return history.UndoesDirectories
-	case f.Kind == faults.FsyncError && f.FailsCall():
+	case a.spec.Fails == faults.Syncs && f.FailsCall():
 		return history.KeepsData
-	case !a.metMessages && slices.Contains([]faults.Kind{faults.DiskFull, faults.DiskWriteShort, faults.DiskReadError, faults.FsyncError}, f.Kind):
+	case !a.metMessages && a.spec.Fails != "":
 		return history.OnOtherFiles
 	}
 	return ""

@@ -12,8 +12,7 @@ import (
 // diskFails reports whether an active fault makes the disk operations of p fail.
 func (m *Machine) diskFails(p *process) bool {
 	return slices.ContainsFunc(m.actions, func(a *action) bool {
-		onlySlow := a.fault.Kind == faults.DiskSlow || a.fault.Kind == faults.DiskStuck
-		return a.on == p && a.spec.Class == faults.OfDisk && !onlySlow
+		return a.on == p && a.spec.Class == faults.OfDisk && !a.spec.DelaysDisk
 	})
 }
 

@@ -5,7 +5,6 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
-	"pestle/scenarios"
 )
 
 // This file keeps the consumers of one channel away during the later episodes. Its backlog meets all
@@ -48,7 +47,7 @@ func (m *Machine) mayKeepBacklog() bool {
 	steps := m.episodes.steps
 	next := m.plan.Episodes[steps[0].episode-1]
 	needsEmptyQueue := func(s episodeStep) bool { return m.plan.Episodes[s.episode-1].Queue == faults.Empty }
-	return next.Blow != scenarios.NoBlow && next.Victim != scenarios.VictimConsumer && !slices.ContainsFunc(steps, needsEmptyQueue)
+	return next.Blow != faults.None && next.Victim != faults.VictimConsumer && !slices.ContainsFunc(steps, needsEmptyQueue)
 }
 
 func (k *keptBacklog) isLeaving() bool {

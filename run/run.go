@@ -135,7 +135,7 @@ const (
 	Hush                          // make the producer Process idle until the time Until, except for one message halfway
 	Drain                         // make the producer Process send its last message
 	Impose                        // inject Fault -> Touched, then Imposed or Missed; also Exited if the fault ends its target
-	Lift                          // heal Fault, or replace the container that a redeploy has stopped -> Lifted
+	Lift                          // heal Fault, or replace the container that it has stopped -> Lifted
 	Create                        // create the workload's topic, then its Channels in order -> Created
 	Operate                       // perform the admin operation Deed, then recreate Channels ("" is the topic) -> Operated
 	Look                          // poll the target's status -> Surveyed

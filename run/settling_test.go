@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"pestle/faults"
-	"pestle/scenarios"
 )
 
 // owing returns a machine whose brokers serve again after its first episode, but have not delivered m0.
@@ -52,7 +51,7 @@ func TestAHealedBrokerIsRestartedOnlyIfItDoesNotServe(t *testing.T) {
 		restart := stepOf(1, 1001, faults.Kill, "broker-1", faults.Condition{For: faults.Healed, Within: minute}, faults.Condition{For: faults.Served, Within: 3 * second})
 		restart.IfUnserved = true
 		plan := episodePlan(stepOf(1, 1000, faults.DiskFull, "broker-1"), restart)
-		plan.Episodes[0].Blow = scenarios.NoBlow
+		plan.Episodes[0].Blow = faults.None
 		m := booted(t, plan)
 		play(t, m, []script{
 			{1000, "-", "episode-began, impose disk-full"}, {1000, "imposed 1", ""}, {1050, "touched 1 broker-1", "disk-full effective of broker-1"},

@@ -219,7 +219,7 @@ func (m *Machine) exited(p *process, how End, words string) {
 	switch a := m.terminatingFault(p); {
 	case a != nil: // the fault that ended the process will restart it
 		a.exitedAt, a.exitedBy, a.evidence = m.now, how, words
-		if a.fault.Kind == faults.Wipe || a.fault.Kind == faults.Replace {
+		if a.spec.Erases {
 			p.member = false
 			m.losesData(p)
 		}

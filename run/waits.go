@@ -82,8 +82,7 @@ func (m *Machine) planWaits() {
 // causesBackoff reports whether the run must allow for TCP's backoff after f. Pestle's own
 // broker gets no such allowance, because it promises to replace stalled connections.
 func (m *Machine) causesBackoff(f faults.Fault) bool {
-	blocks := slices.Contains([]faults.Kind{faults.Partition, faults.Cut, faults.CutConnection, faults.Silence, faults.Jam}, f.Kind)
-	return blocks && f.For >= longOutage && !scenarios.Own(m.plan.Target)
+	return f.Kind.Spec().HoldsPackets && f.For >= longOutage && !scenarios.Own(m.plan.Target)
 }
 
 // backoffAfter returns the longest time until TCP retransmits after an outage of the given

@@ -111,7 +111,7 @@ func (e Episode) hasAnyOf(parts []string) bool {
 // hasNeededFaults reports whether the scenario has the further faults without which a trigger is harmless.
 func (s Scenario) hasNeededFaults(t target.Trigger) bool {
 	for _, kinds := range t.Needs {
-		isBlow := slices.ContainsFunc(blows(), func(blow faults.Kind) bool { return slices.Contains(strings.Fields(kinds), string(blow)) })
+		isBlow := slices.ContainsFunc(faults.MainFaults(), func(blow faults.Kind) bool { return slices.Contains(strings.Fields(kinds), string(blow)) })
 		isListed := slices.ContainsFunc(s.faults, func(f faultLine) bool { return f.chance > 0 && s.isLineAmong(f, kinds) })
 		if !isListed && (!isBlow || !s.hasEpisodes()) {
 			return false
@@ -127,7 +127,7 @@ func (s Scenario) isLineAmong(f faultLine, kinds string) bool {
 		action = cmp.Or(action, faults.ActionRecreate)
 	}
 	words := strings.Fields(kinds)
-	isListedStop := faults.IsStop(faults.Kind(f.kind)) && slices.Contains(words, string(faults.Stop))
+	isListedStop := faults.Kind(f.kind).Spec().Graceful && slices.Contains(words, string(faults.Stop))
 	return s.isForBrokers(f) && (isListedStop || slices.Contains(words, f.kind) || slices.Contains(words, f.kind+"/"+action))
 }
 

@@ -113,7 +113,7 @@ func TestWrongPlans(t *testing.T) {
 		{"fault target", `"target":"producer-1"`, `"target":"producer-9"`, "plan: fault 6: no process is named \"producer-9\"; there are broker-1, producer-1, producer-2, producer-3, consumer-ordered-1, consumer-shared-1, consumer-shared-2"},
 		{"property", `"no-data-loss"`, `"no-data-lost"`, `plan: properties: unknown name "no-data-lost"; did you mean "no-data-loss"?`},
 		{"claim", `"unknown-later-seen"`, `"duplicate-consumed"`, `plan: claims: duplicate-consumed is listed twice`},
-		{"running target", `"durability":"fsync","kind":"pestle"`, `"kind":"nsq","running":[{"address":"a:1","http":"a:2"}]`, "plan: fault 2: a kill, which requires target.running.0.kill and target.running.0.start; write each command as a list of the program and its arguments"},
+		{"running target", `"durability":"fsync","kind":"pestle"`, `"kind":"nsq","running":[{"address":"a:1","http":"a:2"}]`, "plan: fault 2: a kill fault requires target.running.0.kill and target.running.0.start; write each command as a list of the program and its arguments"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if !strings.Contains(good, c.old) {
@@ -200,14 +200,14 @@ func TestRunsIn(t *testing.T) {
 		{"first-light", light, WorldSim, ""},
 		{"first-light", light, WorldProcess, ""},
 		{"swarm", swarm, WorldSim, ""},
-		{"a slow processor", only(light, faults.CPUSlow), WorldProcess, "fault 1 of the plan: --world process cannot inject a cpu-slow fault"},
+		{"a slow processor", only(light, faults.CPUSlow), WorldProcess, "fault 1 of the plan: --world process cannot inject a cpu-slow fault; use --world sim or docker"},
 		{"lost packets", only(light, faults.Loss), WorldProcess, ""},
 		{"… before a cluster that runs", change(only(light, faults.Loss), func(p *Plan) { p.Target.Running = []target.Node{{}} }), WorldProcess,
 			"fault 1 of the plan: the proxy for target.running works on connections, not packets, so it cannot inject a loss fault"},
 		{"swarm", swarm, WorldDocker, ""},
 		{"network", change(swarm, func(p *Plan) { p.Faults = nil }), WorldProcess, "target of the plan: the process world cannot change how the network behaves when no fault is active"},
 		{"knobs", change(light, func(p *Plan) { p.Target.Knobs = &Knobs{FileSize: 1 << 20, Cache: 1 << 20} }), WorldProcess, ""},
-		{"another world", light, "moon", "fault 1 of the plan: --world moon cannot inject a " + string(light.Faults[0].Kind) + " fault"},
+		{"another world", light, "moon", "fault 1 of the plan: --world moon cannot inject a " + string(light.Faults[0].Kind) + " fault; use --world sim or process or docker or vm"},
 		{"another world without faults", change(light, func(p *Plan) { p.Faults = nil }), "moon", `target of the plan: "moon" is not a valid value of --world`},
 	} {
 		t.Run(c.name+" in "+c.world, func(t *testing.T) {

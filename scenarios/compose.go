@@ -12,7 +12,6 @@ import (
 
 	"pestle/faults"
 	"pestle/internal/form"
-	"pestle/internal/worlds"
 	"pestle/services"
 	"pestle/systems/target"
 )
@@ -253,11 +252,6 @@ func (s Scenario) checkCompose() error {
 	if key, why := s.compose.contradiction(s.Target); key != "" {
 		return s.contradiction(key, "%s", why)
 	}
-	for _, f := range s.faults {
-		if s.compose != nil && isPowerLoss(f) && f.chance > 0 && !f.canFallBack() && !s.compose.Allows(AllowPowerLoss) {
-			return s.contradiction(f.path+".kind", "is power-loss, for which a container with CAP_SYS_ADMIN attaches a loop device on the engine's machine; to permit that, %s", allowPowerLoss)
-		}
-	}
 	return nil
 }
 
@@ -266,25 +260,6 @@ func (p Plan) validateCompose() error {
 		return errors.New(key + " " + why)
 	}
 	return nil
-}
-
-// needsProject ends a sentence about a redeploy that cannot be done.
-const needsProject = "applies only to the test of a broker in compose.files"
-
-// hasOwnersContainers reports whether the user's Compose files define the containers of the brokers.
-func hasOwnersContainers(t Target) bool { return t.InProject() && t.ConfiguredElsewhere() }
-
-// canRedeploy reports whether a test can give the brokers new containers.
-func canRedeploy(t Target, w Workload) bool { return hasOwnersContainers(t) && testsBroker(t, w) }
-
-// projectFaultRunsIn returns an error if the services of a project cannot get a kind of fault.
-func projectFaultRunsIn(spec faults.Spec) error {
-	ofContainers := []faults.Kind{faults.Kill, faults.Stop, faults.Pause, faults.CPUSlow, faults.OutOfMemory, faults.PowerLoss, faults.Command, faults.RollingRestart, faults.Redeploy}
-	isOfClass := (spec.Class == faults.OfNetwork || failsDisk(spec)) && spec.In(worlds.Docker)
-	if slices.Contains(ofContainers, spec.Kind) || faults.IsAdmin(spec.Kind) || isOfClass {
-		return nil
-	}
-	return fmt.Errorf("a %s fault cannot be injected into an image; the services of a project get kill, stop, pause, cpu-slow, out-of-memory, power-loss, command, rolling-restart, redeploy, the administrative operations, the network faults and the disk faults other than file-damage", spec.Kind)
 }
 
 // describe writes the project's line of a timetable. c may be nil.

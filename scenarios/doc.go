@@ -25,13 +25,9 @@
 //
 // # The episodes of a seed
 //
-// With faults: hazards, every seed has the episodes that test the hazards. For example, one kills
-// all brokers while their writes fail, one cuts their power right after a graceful restart, and one
-// keeps the leader down beyond phases.recovery. Odd seeds also kill the brokers after 4 s without a
-// publish, when the last finishes must be durable. A Compose project's brokers are redeployed all
-// at once, and in even seeds also one at a time. The last episode kills for good the consumer of a
-// shared channel that holds the most messages, and the others must take over. Even seeds pause
-// such a consumer first, if the broker has leases.
+// With faults: hazards, every seed has the episodes that test the hazards. Each hazard's file in
+// package hazards lists its own. Those that strike a consumer come last, because the consumer of a
+// shared channel that holds the most messages is killed for good, and the others must take over.
 //
 // Each further episode is the one whose combinations of parts have not occurred for the longest
 // time, counting the preceding seeds. Seeds 1 to 12 form one such sequence, 13 to 24 the next, and
@@ -87,8 +83,8 @@
 //
 // # Adding a part of an episode
 //
-// Add its name to scenarios/episode.go, the rules for when it can occur to episode_space.go, and
-// its faults to episode_steps.go. The seeds then combine it with all other parts. A new condition
-// is an Evidence in faults/episode.go, which run/evidence.go decides. If a hazard depends on the
-// part, add a need to episode_draw.go. Describe the part in docs/guides/scenarios.md.
+// Add its name to faults/episode_parts.go and to its list in episode.go, the rules for when it can
+// occur to episode_space.go, and its faults to episode_steps.go. Once a hazard has an episode with the
+// part, the seeds combine it with all others. A new condition is an Evidence in faults/episode.go, which
+// run/evidence.go decides. Describe the part in docs/guides/scenarios.md.
 package scenarios

@@ -119,7 +119,7 @@ func (s Scenario) selectLines(seed uint64) []int {
 	groups := s.drawGroups(seed)
 	for i, line := range s.faults {
 		switch {
-		case !stream(seed, s.drawKey(i), "chance").Permille(line.chance), s.externalLineRefusal(line) != "", s.omitsLine(line), !s.meetsCondition(line):
+		case !stream(seed, s.drawKey(i), "chance").Permille(line.chance), s.externalObstacle(line) != nil, s.omitsLine(line), !s.meetsCondition(line):
 		case line.group != "" && !slices.Contains(groups, line.group):
 		case line.after != nil && line.after.fault != "":
 			waiting = append(waiting, i)

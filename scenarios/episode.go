@@ -72,65 +72,24 @@ func fileOperationOf(again string) (operation string, found bool) {
 // hasChannel reports whether the episode's state of the queue is that of one channel.
 func (e Episode) hasChannel() bool { return e.Queue != faults.Empty && e.Queue != faults.Delayed }
 
-// The values of Episode.Impairment.
-const (
-	failingWrites  = "failing-writes"
-	failingSyncs   = "failing-syncs"
-	failingReads   = "failing-reads"
-	slowDisk       = "slow-disk"
-	partitioned    = "partition"
-	laggingReplica = "lagging-replica"
-
-	resetConnections    = "reset-connections"
-	halfOpenConnections = "half-open-connections"
-	stalledConnections  = "stalled-connections"
-	cutFrames           = "cut-frames"
-)
-
-// NoBlow is the Episode.Blow of an episode whose brokers keep running.
-const NoBlow faults.Kind = "none"
-
-// The values of Episode.Moment.
-const (
-	during        = "during"         // the blow ends the impairment
-	restartInside = "restart-inside" // the victims restart while they are still impaired
-	justAfter     = "after"
-	inRecovery    = "in-recovery" // a second blow meets the recovery from the first
-)
-
-// The values of Episode.Victim.
-const (
-	victimLeader   = "leader"
-	victimFollower = "follower"
-	victimOne      = "one" // any broker, if none is seen to lead
-	victimMajority = "majority"
-	victimAll      = "all"
-	victimEach     = "each" // all brokers, one at a time
-
-	// VictimConsumer is the Episode.Victim of an episode that strikes no broker.
-	VictimConsumer = "consumer"
-)
-
 func queueStates() []faults.Evidence {
 	return []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed, faults.Large}
 }
 
 func impairments() []string {
-	return append([]string{"", failingWrites, failingSyncs, failingReads, slowDisk, partitioned, laggingReplica}, connectionBreaks()...)
+	return append([]string{"", faults.FailingWrites, faults.FailingSyncs, faults.FailingReads, faults.SlowDisk, faults.Partitioned, faults.LaggingReplica}, connectionBreaks()...)
 }
 
 func connectionBreaks() []string {
-	return []string{resetConnections, halfOpenConnections, stalledConnections, cutFrames}
+	return []string{faults.ResetConnections, faults.HalfOpenConnections, faults.StalledConnections, faults.CutFrames}
 }
 
-func blows() []faults.Kind {
-	return []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss, faults.Pause, faults.Redeploy, NoBlow}
+func moments() []string {
+	return []string{"", faults.During, faults.RestartInside, faults.JustAfter, faults.InRecovery}
 }
-
-func moments() []string { return []string{"", during, restartInside, justAfter, inRecovery} }
 
 func victims() []string {
-	return []string{"", victimLeader, victimFollower, victimOne, victimMajority, victimAll, victimEach, VictimConsumer}
+	return []string{"", faults.VictimLeader, faults.VictimFollower, faults.VictimOne, faults.VictimMajority, faults.VictimAll, faults.VictimEach, faults.VictimConsumer}
 }
 
 // parts returns the queue, the impairment, the blow, the moment and the victim.
@@ -138,11 +97,11 @@ func (e Episode) parts() [5]string {
 	return [5]string{string(e.Queue), e.Impairment, string(e.Blow), e.Moment, e.Victim}
 }
 
-// hasPart reports whether one of the episode's parts is in a list. A redeploy includes a stop.
+// hasPart reports whether one of the episode's parts is in a list. Every graceful fault includes a stop.
 func (e Episode) hasPart(list []string) bool {
 	own := e.parts()
 	isListed := func(part string) bool { return slices.Contains(list, part) }
-	return slices.ContainsFunc(own[:], isListed) || faults.IsStop(e.Blow) && isListed(string(faults.Stop))
+	return slices.ContainsFunc(own[:], isListed) || e.Blow.Spec().Graceful && isListed(string(faults.Stop))
 }
 
 // partNames lists every value that a part of an episode can have, except "".
@@ -150,7 +109,7 @@ func partNames() (names []string) {
 	for _, state := range queueStates() {
 		names = append(names, string(state))
 	}
-	for _, kind := range blows() {
+	for _, kind := range faults.MainFaults() {
 		names = append(names, string(kind))
 	}
 	return without(slices.Concat(names, impairments(), moments(), victims()), "")
@@ -158,28 +117,29 @@ func partNames() (names []string) {
 
 // Describe returns a phrase such as "a kill of the leader during a partition, with waiting messages".
 func (e Episode) Describe() string {
-	blow := map[faults.Kind]string{
-		faults.Kill: "a kill", faults.Stop: "a graceful stop", faults.PowerLoss: "a power loss", faults.Pause: "a pause", faults.Redeploy: "a redeploy",
-	}[e.Blow]
+	blow := "a " + e.Blow.Name()
+	if e.Blow == faults.Stop {
+		blow = "a graceful stop"
+	}
 	victim := map[string]string{
-		victimLeader: " of the leader", victimFollower: " of a follower", victimOne: " of one broker",
-		victimMajority: " of a majority", victimAll: " of all brokers", victimEach: " of each broker in turn", VictimConsumer: " of a consumer",
+		faults.VictimLeader: " of the leader", faults.VictimFollower: " of a follower", faults.VictimOne: " of one broker",
+		faults.VictimMajority: " of a majority", faults.VictimAll: " of all brokers", faults.VictimEach: " of each broker in turn", faults.VictimConsumer: " of a consumer",
 	}[e.Victim]
 	impairment := map[string]string{
-		failingWrites: "failing writes", failingSyncs: "failing syncs", slowDisk: "slow disk operations",
-		partitioned: "a partition", laggingReplica: "a replica's lag", failingReads: "failing reads",
-		resetConnections: "connection resets", halfOpenConnections: "half-open connections",
-		stalledConnections: "stalled connections", cutFrames: "resets inside a message",
+		faults.FailingWrites: "failing writes", faults.FailingSyncs: "failing syncs", faults.SlowDisk: "slow disk operations",
+		faults.Partitioned: "a partition", faults.LaggingReplica: "a replica's lag", faults.FailingReads: "failing reads",
+		faults.ResetConnections: "connection resets", faults.HalfOpenConnections: "half-open connections",
+		faults.StalledConnections: "stalled connections", faults.CutFrames: "resets inside a message",
 	}[e.Impairment]
 	phrase := blow + victim
 	switch {
 	case e.HasOnlyDiskErrors():
 		phrase = impairment + victim + " without a restart"
-	case e.Blow == NoBlow:
+	case e.Blow == faults.None:
 		phrase = impairment
-	case e.Moment == justAfter:
+	case e.Moment == faults.JustAfter:
 		phrase += " just after " + impairment
-	case e.Moment == restartInside:
+	case e.Moment == faults.RestartInside:
 		phrase += " and a restart during " + impairment
 	case impairment != "":
 		phrase += " during " + impairment
@@ -188,9 +148,9 @@ func (e Episode) Describe() string {
 		phrase += " after an idle time"
 	}
 	switch {
-	case e.Moment == inRecovery && e.Details.Again == againReboot && e.Blow != faults.PowerLoss:
+	case e.Moment == faults.InRecovery && e.Details.Again == againReboot && !e.Blow.Spec().CutsPower:
 		phrase += " and a power loss during the recovery"
-	case e.Moment == inRecovery:
+	case e.Moment == faults.InRecovery:
 		phrase += ", repeated during the recovery"
 	}
 	switch e.Queue {
@@ -207,7 +167,7 @@ func (e Episode) Describe() string {
 // WithoutImpairment returns the episode that remains if the impairment has no effect.
 func (e Episode) WithoutImpairment() Episode {
 	e.Impairment = ""
-	if e.Moment != inRecovery {
+	if e.Moment != faults.InRecovery {
 		e.Moment = ""
 	}
 	return e
@@ -220,7 +180,7 @@ func (p Plan) validateEpisodes() error {
 	}
 	for i, e := range p.Episodes {
 		known := slices.Contains(queueStates(), e.Queue) && slices.Contains(impairments(), e.Impairment) &&
-			slices.Contains(blows(), e.Blow) && slices.Contains(moments(), e.Moment) && slices.Contains(victims(), e.Victim)
+			slices.Contains(faults.MainFaults(), e.Blow) && slices.Contains(moments(), e.Moment) && slices.Contains(victims(), e.Victim)
 		if !known {
 			return fmt.Errorf("episode %d has the parts %.40q, of which one is unknown or in the wrong key; allowed: %s", i+1, e.parts(), strings.Join(partNames(), ", "))
 		}

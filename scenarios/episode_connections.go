@@ -29,11 +29,11 @@ const (
 // faultsOfBreak lists the kinds of fault that an impairment of the connections needs.
 func (x episodeSpace) faultsOfBreak(impairment string) []faults.Kind {
 	switch impairment {
-	case halfOpenConnections:
+	case faults.HalfOpenConnections:
 		return []faults.Kind{faults.HalfOpen}
-	case stalledConnections:
+	case faults.StalledConnections:
 		return []faults.Kind{x.stall()}
-	case cutFrames:
+	case faults.CutFrames:
 		return []faults.Kind{faults.Clog, faults.Reset}
 	}
 	return []faults.Kind{faults.Reset}
@@ -55,7 +55,7 @@ func (w *stepWriter) breakConnections() {
 	consumers := load.consumersOf(without(load.channels(), keptChannel)...)
 	clients := slices.Concat(producers, consumers)
 	switch w.Impairment {
-	case resetConnections:
+	case faults.ResetConnections:
 		for i := range resets {
 			if i > 0 {
 				w.await(when(faults.Served, 0, briefWithin))
@@ -63,13 +63,13 @@ func (w *stepWriter) breakConnections() {
 			w.await(when(faults.Publishing, 2, briefWithin))
 			w.add(faults.Fault{Kind: faults.Reset, Maybe: true}, clients...)
 		}
-	case halfOpenConnections:
+	case faults.HalfOpenConnections:
 		w.await(when(faults.Publishing, 2, briefWithin))
 		w.add(faults.Fault{Kind: faults.HalfOpen, For: w.random.Between(300, 1000) * millisecond, Maybe: true}, clients...)
-	case stalledConnections:
+	case faults.StalledConnections:
 		w.await(when(faults.Publishing, 2, briefWithin))
 		w.add(faults.Fault{Kind: w.space.stall(), For: w.stallLength(), Maybe: true}, clients...)
-	case cutFrames:
+	case faults.CutFrames:
 		w.cutFramesOf(consumers, 2)
 		w.cutFramesOf(producers, 0)
 	}

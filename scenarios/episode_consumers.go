@@ -4,6 +4,7 @@ package scenarios
 
 import (
 	"pestle/faults"
+	"pestle/hazards"
 	"pestle/systems/target"
 )
 
@@ -15,14 +16,13 @@ const fallsSilentWithin = 300 * millisecond
 // writeHandover adds the episode in which a consumer dies while it holds messages. If another consumer of its
 // channel must take over, it never returns.
 func (w *stepWriter) writeHandover(channel string, required bool) {
-	e := Episode{Queue: faults.Held, Blow: faults.Kill, Victim: VictimConsumer, Channel: channel}
-	w.begin(drawnEpisode{e, recipe{needed: required}}, nil)
+	w.begin(drawnEpisode{handoverOn(channel), recipe{needed: required}}, nil)
 	noticed := longestSession
 	if w.space.has(target.Lease) {
 		noticed = min(w.plan.Workload.MsgTimeout, longestIsolation)
 	}
 	consumers := w.plan.Workload.consumersOf(channel)
-	f := faults.Fault{Kind: faults.Kill, For: noticed + 2*second, ForGood: len(consumers) > 1 && !w.space.isFragile(target.FragileHandover)}
+	f := faults.Fault{Kind: faults.Kill, For: noticed + 2*second, ForGood: len(consumers) > 1 && !w.space.isFragile(hazards.FragileHandover)}
 	if f.ForGood {
 		f.Until = []faults.Condition{when(faults.TakenOver, 0, f.For)}
 	}
@@ -30,16 +30,20 @@ func (w *stepWriter) writeHandover(channel string, required bool) {
 	w.add(f, consumers[0])
 }
 
-func freezeOn(channel string) Episode {
-	return Episode{Queue: faults.Held, Blow: faults.Pause, Victim: VictimConsumer, Channel: channel}
+func handoverOn(channel string) Episode {
+	return Episode{Queue: faults.Held, Blow: faults.Kill, Victim: faults.VictimConsumer, Channel: channel}
 }
 
-// drawsFreeze reports whether the seed has the episode of writeFreeze. It takes a whole lease, so every
-// second seed has it. Without leases, it would take as long as the broker's timeout for dead peers.
+func freezeOn(channel string) Episode {
+	return Episode{Queue: faults.Held, Blow: faults.Pause, Victim: faults.VictimConsumer, Channel: channel}
+}
+
+// drawsFreeze reports whether the seed has the episode of writeFreeze. Without leases, it would take
+// as long as the broker's timeout for dead peers.
 func (w *stepWriter) drawsFreeze(channel string) bool {
 	x := w.space
-	canTakeOver := len(w.plan.Workload.consumersOf(channel)) > 1 && !x.isFragile(target.FragileHandover)
-	return w.plan.Seed%2 == 0 && canTakeOver && x.has(target.Lease) && !freezeOn(channel).hasAnyOf(x.leftOut)
+	canTakeOver := len(w.plan.Workload.consumersOf(channel)) > 1 && !x.isFragile(hazards.FragileHandover)
+	return x.needs(freezeOn(channel), w.plan.Seed) && canTakeOver && x.has(target.Lease) && !freezeOn(channel).hasAnyOf(x.leftOut)
 }
 
 // writeFreeze adds the episode in which a consumer holds messages and falls silent, while its connection

@@ -21,7 +21,7 @@ func listedEpisodeKeys() []form.Key {
 	choice := func(name string, choices []string, about string) form.Key {
 		return form.Key{Path: episodesKey + "[]." + name, Shape: form.Choice, Choices: without(choices, ""), About: about}
 	}
-	blow := choice("blow", asWords(blows()), "The episode's main fault. With none, a disk error heals or connections break, and the brokers keep running.")
+	blow := choice("blow", asWords(faults.MainFaults()), "The episode's main fault. With none, a disk error heals or connections break, and the brokers keep running.")
 	blow.Required = true
 	queue := choice("queue", asWords(queueStates()), "The state of the messages at the main fault. If connections break or there is no main fault, the default is held.")
 	queue.Default = string(faults.Waiting)
@@ -81,21 +81,21 @@ func (s Scenario) listedEpisode(i int, load Workload) Episode {
 		e.Queue = faults.Held
 	}
 	switch {
-	case e.Impairment == failingReads:
-		e.Moment = cmp.Or(e.Moment, restartInside)
-	case e.Impairment != "" && e.Blow != NoBlow:
-		e.Moment = cmp.Or(e.Moment, during)
+	case e.Impairment == faults.FailingReads:
+		e.Moment = cmp.Or(e.Moment, faults.RestartInside)
+	case e.Impairment != "" && e.Blow != faults.None:
+		e.Moment = cmp.Or(e.Moment, faults.During)
 	}
 	if clustered(s.Target) && !e.onlyBreaksConnections() {
-		e.Victim = cmp.Or(e.Victim, victimAll)
+		e.Victim = cmp.Or(e.Victim, faults.VictimAll)
 	}
 	switch {
-	case e.Victim == VictimConsumer:
+	case e.Victim == faults.VictimConsumer:
 		e.Channel = cmp.Or(e.Channel, load.channelFor(handoverChannel, slices.MaxFunc))
 	case e.hasChannel():
 		e.Channel = cmp.Or(e.Channel, load.channelFor(heldChannel, slices.MinFunc))
 	}
-	if !clustered(s.Target) && e.Victim == victimAll {
+	if !clustered(s.Target) && e.Victim == faults.VictimAll {
 		e.Victim = ""
 	}
 	return e
@@ -112,7 +112,7 @@ func (s Scenario) writeListedEpisodes(seed uint64, w *stepWriter) {
 		case e.FreezesConsumer() && len(w.plan.Workload.consumersOf(e.Channel)) < 2: // the seed's features have taken the others
 		case e.FreezesConsumer():
 			w.writeFreeze(e.Channel)
-		case e.Victim == VictimConsumer:
+		case e.Victim == faults.VictimConsumer:
 			w.writeHandover(e.Channel, true)
 		default:
 			w.write(drawnEpisode{e, recipe{needed: true, listed: true}}, stream(seed, []string{episodesKey, strconv.Itoa(i)}, "details"))
@@ -151,35 +151,35 @@ func (s Scenario) checkListedEpisodes() error {
 // whyNotListed returns a key of an episode and what is wrong with it, or "".
 func (s Scenario) whyNotListed(e Episode, isLast bool) (key, why string) {
 	x := s.episodeSpace(s.most, nil)
-	allowed := append(x.victims(), VictimConsumer)
+	allowed := append(x.victims(), faults.VictimConsumer)
 	if clustered(s.Target) {
-		allowed = append(allowed, victimOne, victimMajority, victimEach)
+		allowed = append(allowed, faults.VictimOne, faults.VictimMajority, faults.VictimEach)
 	}
 	if e.onlyBreaksConnections() {
 		allowed = []string{""}
 	}
-	handover := Episode{Queue: faults.Held, Blow: faults.Kill, Victim: VictimConsumer, Channel: e.Channel}
+	handover, newContainer := handoverOn(e.Channel), e.Blow.Spec().NewContainer
 	channels := s.most.durableChannels()
 	switch {
 	case e.onlyBreaksConnections() && e.Victim != "":
 		return "victim", "is " + e.Victim + ", but the episode has blow: none; remove it"
-	case e.Blow == faults.Redeploy && !canRedeploy(s.Target, s.most):
-		return "blow", "is redeploy, which " + needsProject
-	case e.Blow == faults.Redeploy && !e.makesSense():
-		return "blow", "is redeploy, which takes no impairment and no moment"
-	case e.Victim == victimEach && e.Blow != faults.Redeploy:
+	case newContainer && !testsProject(s.Target, s.most):
+		return "blow", "is " + string(e.Blow) + ", which " + needsProject
+	case newContainer && !e.makesSense():
+		return "blow", "is " + string(e.Blow) + ", which takes no impairment and no moment"
+	case e.Victim == faults.VictimEach && !newContainer:
 		return "victim", "is each, which needs blow: redeploy"
-	case e.Blow == NoBlow && !e.makesSense():
+	case e.Blow == faults.None && !e.makesSense():
 		return "blow", "is none, which needs the queue publishing or held, no moment, and failing writes, failing syncs or an impairment of the connections"
 	case e.breaksConnections() && !e.makesSense():
 		return "impairment", "is " + e.Impairment + ", which needs the queue publishing or held, the moment during, and another main fault than a pause"
-	case e.Impairment == failingReads && !e.makesSense():
+	case e.Impairment == faults.FailingReads && !e.makesSense():
 		return "impairment", "is " + e.Impairment + ", which needs messages, the moment restart-inside, and another main fault than a pause"
 	case !clustered(s.Target) && !slices.Contains(allowed, e.Victim):
 		return "victim", "is " + e.Victim + ", but the target has one broker; remove it"
 	case !slices.Contains(allowed, e.Victim):
 		return "victim", "is " + e.Victim + ", but Pestle cannot see this system's leader; write one, majority or all"
-	case e.Victim == VictimConsumer && e != handover && e != freezeOn(e.Channel):
+	case e.Victim == faults.VictimConsumer && e != handover && e != freezeOn(e.Channel):
 		return "victim", "is consumer; write {queue: held, blow: kill, victim: consumer} or the same with a pause, to which only a channel can be added"
 	case e == handover && !isLast:
 		return "victim", "is consumer, and that consumer may never return; make this the last episode"
@@ -193,7 +193,7 @@ func (s Scenario) whyNotListed(e Episode, isLast bool) (key, why string) {
 		return "queue", "is delayed, but no message is delayed: " + s.delayAdvice()
 	case e.cutsLinks() && !clustered(s.Target):
 		return "impairment", "is " + e.Impairment + ", but the target has one broker; remove it"
-	case e.Impairment == laggingReplica && !x.seesLeader():
+	case e.Impairment == faults.LaggingReplica && !x.seesLeader():
 		return "impairment", "is " + e.Impairment + ", but Pestle cannot see this system's leader; write partition"
 	case !e.makesSense():
 		return "blow", "is " + string(e.Blow) + ", and the parts do not fit together: a moment other than in-recovery needs an impairment, a pause cannot meet a disk error or a restart, and an empty queue meets an impairment only with restart-inside"
@@ -204,33 +204,33 @@ func (s Scenario) whyNotListed(e Episode, isLast bool) (key, why string) {
 // misplacedDetail returns the key of a detail that the episode's parts have no use for, and why.
 func (e Episode) misplacedDetail(brokers int) (key, why string) {
 	d := e.Details
-	cutsPower := e.Blow == faults.PowerLoss || d.Again == againReboot
+	cutsPower := e.Blow.Spec().CutsPower || d.Again == againReboot
 	_, atFileOperation := fileOperationOf(d.Again)
-	namesBrokers := slices.Contains([]string{"", victimOne, victimAll}, e.Victim)
+	namesBrokers := slices.Contains([]string{"", faults.VictimOne, faults.VictimAll}, e.Victim)
 	switch {
-	case d.Broker != 0 && e.Victim != victimOne:
+	case d.Broker != 0 && e.Victim != faults.VictimOne:
 		return "broker", "applies only to victim: one"
 	case d.Broker > brokers:
 		return "broker", "is " + strconv.Itoa(d.Broker) + ", but the cluster has " + counted(int64(brokers), "broker")
-	case d.Long && e.Impairment != "" && e.Impairment != partitioned && e.Impairment != stalledConnections:
+	case d.Long && e.Impairment != "" && e.Impairment != faults.Partitioned && e.Impairment != faults.StalledConnections:
 		return "long", "applies only to a partition, to stalled connections, or to an episode without an impairment"
-	case slices.Contains(writeErrors(), d.Error) && e.Impairment != failingWrites:
-		return "error", "applies only to impairment: " + failingWrites
-	case slices.Contains(readErrors(), d.Error) && e.Impairment != failingReads:
-		return "error", "applies only to impairment: " + failingReads
+	case slices.Contains(writeErrors(), d.Error) && e.Impairment != faults.FailingWrites:
+		return "error", "applies only to impairment: " + faults.FailingWrites
+	case slices.Contains(readErrors(), d.Error) && e.Impairment != faults.FailingReads:
+		return "error", "applies only to impairment: " + faults.FailingReads
 	case d.Messages != 0 && e.Queue != faults.Large:
 		return "messages", "applies only to queue: " + string(faults.Large)
 	case d.Idle && (e.Impairment != "" || e.Queue != faults.Empty && e.Queue != faults.Waiting):
 		return "idle", "applies only to the queue empty or waiting, without an impairment"
-	case d.AllFiles && !e.hasDiskErrors() && e.Impairment != failingReads:
-		return "all_files", "applies only to " + failingReads + ", " + failingWrites + " and " + failingSyncs
+	case d.AllFiles && !e.hasDiskErrors() && e.Impairment != faults.FailingReads:
+		return "all_files", "applies only to " + faults.FailingReads + ", " + faults.FailingWrites + " and " + faults.FailingSyncs
 	case d.Model != "" && !cutsPower:
 		return "model", "applies only to a power loss"
-	case d.Again != "" && e.Moment != inRecovery:
-		return "again", "applies only to moment: " + inRecovery
+	case d.Again != "" && e.Moment != faults.InRecovery:
+		return "again", "applies only to moment: " + faults.InRecovery
 	case atFileOperation && !namesBrokers:
 		return "again", "is " + d.Again + ", which needs the victim one or all"
-	case d.Again == againAtStart && e.Blow == faults.Stop:
+	case d.Again == againAtStart && e.Blow.Spec().Graceful:
 		return "again", "is " + d.Again + ", which needs a kill or a power loss"
 	}
 	return "", ""

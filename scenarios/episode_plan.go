@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"pestle/faults"
+	"pestle/hazards"
 	"pestle/internal/form"
 	"pestle/internal/worlds"
 	"pestle/systems/target"
@@ -98,7 +99,7 @@ func (s Scenario) withOmittedParts() (Scenario, error) {
 // messages in any kill is stopped instead.
 func (s Scenario) crashLine() faultLine {
 	f := faultLine{kind: string(faults.Kill), target: anyBroker, chance: 1000}
-	if s.Target.WhyFragile(target.FragileKill) != "" {
+	if s.Target.WhyFragile(hazards.FragileKill) != "" {
 		f.kind = string(faults.Stop)
 	}
 	return f
@@ -174,14 +175,16 @@ func (s Scenario) addHandover(w *stepWriter, p *Plan) {
 			p.Phases.Chaos = max(p.Phases.Chaos, end)
 		}
 	}
-	if !s.listsEpisodes() && !slices.Contains(s.omittedParts, VictimConsumer) {
+	if !s.listsEpisodes() && !slices.Contains(s.omittedParts, faults.VictimConsumer) {
 		w.at = p.Phases.Chaos + faults.Clearance
 		channel := p.Workload.channelFor(handoverChannel, slices.MaxFunc)
-		if s.hasHazardFaults() && w.drawsFreeze(channel) {
+		if w.drawsFreeze(channel) {
 			w.writeFreeze(channel)
 			w.at += faults.Clearance
 		}
-		w.writeHandover(channel, s.hasHazardFaults())
+		if w.space.needs(handoverOn(channel), p.Seed) {
+			w.writeHandover(channel, s.hasHazardFaults())
+		}
 		p.Phases.Chaos = w.at + faults.Clearance
 	}
 	p.Faults = appendFaults(p.Faults, w.faults)
@@ -221,7 +224,7 @@ func (w Workload) channelFor(name string, choose func([]string, func(a, b string
 func (s Scenario) delayMessages(p *Plan) {
 	// Only a system file says what a client program can do.
 	mayLackDelays := s.most.Client == target.ByCommand && s.Target.Description == nil
-	losesDelayed := s.Target.WhyFragile(target.FragileKill) != "" || s.Target.WhyFragile(target.FragileDelay) != ""
+	losesDelayed := s.Target.WhyFragile(hazards.FragileKill) != "" || s.Target.WhyFragile(hazards.FragileDelay) != ""
 	if mayLackDelays || losesDelayed {
 		return
 	}

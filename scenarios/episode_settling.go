@@ -18,7 +18,7 @@ const longestChain = 3
 // drawChains lets some episodes run right after each other, because a defect may need two restarts
 // with little in between. An episode that tests a hazard is always settled.
 func drawChains(list []drawnEpisode, r *random.Stream) {
-	mayChain := func(e drawnEpisode) bool { return !e.needed && e.Blow != NoBlow && !e.hasDiskErrors() }
+	mayChain := func(e drawnEpisode) bool { return !e.needed && e.Blow != faults.None && !e.hasDiskErrors() }
 	length := 1
 	for i := 1; i < len(list); i++ {
 		if mayChain(list[i-1]) && mayChain(list[i]) && length < longestChain && r.Permille(700) {
@@ -74,17 +74,19 @@ func (p Plan) ReturnWithin(e Episode) int64 {
 func (e Episode) SettlesDelays() bool { return e.Queue == faults.Delayed || e.HasOnlyDiskErrors() }
 
 // HasOnlyDiskErrors reports whether the episode's disk errors heal without a blow.
-func (e Episode) HasOnlyDiskErrors() bool { return e.Blow == NoBlow && e.hasDiskErrors() }
+func (e Episode) HasOnlyDiskErrors() bool { return e.Blow == faults.None && e.hasDiskErrors() }
 
 // FreezesConsumer reports whether the episode pauses a consumer until the others have taken over.
-func (e Episode) FreezesConsumer() bool { return e.Victim == VictimConsumer && e.Blow == faults.Pause }
+func (e Episode) FreezesConsumer() bool {
+	return e.Victim == faults.VictimConsumer && e.Blow.Spec().Pauses
+}
 
 // KeepsConsumers reports whether the consumers of all channels take part in the episode, and none is killed.
-func (e Episode) KeepsConsumers() bool { return e.Blow == NoBlow || e.breaksConnections() }
+func (e Episode) KeepsConsumers() bool { return e.Blow == faults.None || e.breaksConnections() }
 
 // SettlesLeases reports whether the run also waits for the deliveries whose lease is still running after
 // the episode. Without leases, a broker owes those as soon as their consumer is gone.
 func (p Plan) SettlesLeases(e Episode) bool {
 	_, leaseless := p.Target.Refuses("", target.Lease)
-	return leaseless || e.Queue == faults.Held || e.Blow == NoBlow
+	return leaseless || e.Queue == faults.Held || e.Blow == faults.None
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"pestle/faults"
+	"pestle/hazards"
 	"pestle/systems/target"
 )
 
@@ -36,28 +37,19 @@ type episodeSpace struct {
 // episodeSpace returns the space of a plan with this workload, in the selected world.
 func (s Scenario) episodeSpace(w Workload, groups []string) episodeSpace {
 	x := episodeSpace{target: s.Target, leftOut: s.omittedParts, groups: groups, thorough: s.hasHazardFaults() || s.listsEpisodes()}
-	x.delays = w.delaysMessages() && !x.isFragile(target.FragileDelay)
-	kinds := append(without(blows(), NoBlow), faults.DiskWriteShort, faults.DiskFull, faults.FsyncError, faults.DiskReadError, faults.DiskSlow, faults.Partition)
-	x.injects = slices.DeleteFunc(kinds, func(kind faults.Kind) bool { return !s.canHitBrokers(kind) })
+	x.delays = w.delaysMessages() && !x.isFragile(hazards.FragileDelay)
+	site := s.siteIn(s.selectedWorld())
+	kinds := append(without(faults.MainFaults(), faults.None), faults.DiskWriteShort, faults.DiskFull, faults.FsyncError, faults.DiskReadError, faults.DiskSlow, faults.Partition)
+	x.injects = slices.DeleteFunc(kinds, func(kind faults.Kind) bool {
+		return site.obstacleTo(onAnyBroker(kind), ofWorld|ofExistingCluster|ofCommands|ofPermission|ofRoot) != nil
+	})
+	causes := ofWorld | ofRoot
+	if s.Target.Existing() { // its proxy needs no root
+		causes = ofWorld
+	}
 	kinds = []faults.Kind{faults.Reset, faults.HalfOpen, faults.CutConnection, faults.Jam, faults.Clog}
-	x.breaks = slices.DeleteFunc(kinds, func(kind faults.Kind) bool { return !s.canHitConnections(kind) })
+	x.breaks = slices.DeleteFunc(kinds, func(kind faults.Kind) bool { return site.obstacleTo(faults.Fault{Kind: kind}, causes) != nil })
 	return x
-}
-
-// canHitConnections reports whether a kind of fault can hit the connections of the clients in the
-// selected world. The proxy of an existing cluster needs no root.
-func (s Scenario) canHitConnections(kind faults.Kind) bool {
-	world := s.selectedWorld()
-	lacksRoot := s.lacksRootIn(world) && !s.Target.Existing()
-	return !lacksRoot && faultRunsIn(world, s.Target, kind) == nil
-}
-
-// canHitBrokers reports whether a kind of fault can hit every broker in the selected world.
-func (s Scenario) canHitBrokers(kind faults.Kind) bool {
-	world := s.selectedWorld()
-	lacksRoot := !faults.BySignal(kind) && s.lacksRootIn(world)
-	lacksCommand := externalRefusal(s.Target, faults.Fault{Kind: kind, Target: faults.Leader}) != ""
-	return !lacksRoot && !lacksCommand && whyNotInjected(world, s.Target, s.permitsHolder(), kind) == ""
 }
 
 func (x episodeSpace) has(c target.Capability) bool {
@@ -68,7 +60,7 @@ func (x episodeSpace) has(c target.Capability) bool {
 // seesLeader reports whether a fault can name the leader of a cluster.
 func (x episodeSpace) seesLeader() bool { return clustered(x.target) && x.has(target.Leader) }
 
-func (x episodeSpace) isFragile(f target.Fragility) bool { return x.target.WhyFragile(f) != "" }
+func (x episodeSpace) isFragile(f hazards.Fragility) bool { return x.target.WhyFragile(f) != "" }
 
 // reliesOnReplicas reports whether the episodes cut the power of only one broker at a time.
 func (x episodeSpace) reliesOnReplicas() bool {
@@ -77,12 +69,11 @@ func (x episodeSpace) reliesOnReplicas() bool {
 
 // list returns the episodes of the space. Their channels are not set.
 func (x episodeSpace) list() (all []Episode) {
-	impairing := slices.DeleteFunc(impairments(), func(impairment string) bool { return !x.allowsImpairment(impairment) })
-	striking := slices.DeleteFunc(blows(), func(blow faults.Kind) bool { return !x.allowsBlow(blow) })
+	impairing, striking := x.drawnImpairments(), x.allowedBlows()
 	struck, reliesOnReplicas := x.victims(), x.reliesOnReplicas()
 	for _, impairment := range impairing {
 		for _, queue := range queueStates() {
-			if e := (Episode{Queue: queue, Impairment: impairment, Blow: NoBlow}); e.breaksConnections() && clustered(x.target) {
+			if e := (Episode{Queue: queue, Impairment: impairment, Blow: faults.None}); e.breaksConnections() && clustered(x.target) {
 				all = append(all, e) // it has no victim, even in a cluster
 			}
 		}
@@ -98,16 +89,34 @@ func (x episodeSpace) list() (all []Episode) {
 			}
 		}
 	}
-	if clustered(x.target) && x.allowsBlow(faults.Redeploy) {
-		all = append(all, Episode{Queue: faults.Waiting, Blow: faults.Redeploy, Victim: victimEach})
+	for _, blow := range striking {
+		if clustered(x.target) && blow.Spec().NewContainer {
+			all = append(all, Episode{Queue: faults.Waiting, Blow: blow, Victim: faults.VictimEach})
+		}
 	}
 	return slices.DeleteFunc(all, func(e Episode) bool {
-		addsNothing := e.Blow == faults.Redeploy && (e.Queue != faults.Waiting || e.hitsOneOfSeveral() || e.Victim == victimMajority)
-		overtaxesReplicas := reliesOnReplicas && e.Blow == faults.PowerLoss && !e.sparesOtherReplicas()
+		blow := e.Blow.Spec()
+		addsNothing := blow.NewContainer && (e.Queue != faults.Waiting || e.hitsOneOfSeveral() || e.Victim == faults.VictimMajority)
+		overtaxesReplicas := reliesOnReplicas && blow.CutsPower && !e.sparesOtherReplicas()
 		lacksDelays := e.Queue == faults.Delayed && !x.delays
 		isCostly := e.Queue == faults.Large && (e.Impairment != "" || e.Moment != "" || x.target.Existing())
 		return !e.makesSense() || overtaxesReplicas || lacksDelays || isCostly || addsNothing || !x.selects(e)
 	})
+}
+
+// drawnImpairments lists the allowed impairments that a hazard needs, and those that only make others harder.
+func (x episodeSpace) drawnImpairments() []string {
+	wanted := []string{"", faults.SlowDisk, faults.LaggingReplica}
+	for _, n := range x.ofHazards() {
+		wanted = append(wanted, n.Impairment)
+	}
+	return slices.DeleteFunc(impairments(), func(impairment string) bool {
+		return !slices.Contains(wanted, impairment) || !x.allowsImpairment(impairment)
+	})
+}
+
+func (x episodeSpace) allowedBlows() []faults.Kind {
+	return slices.DeleteFunc(faults.MainFaults(), func(blow faults.Kind) bool { return !x.allowsBlow(blow) })
 }
 
 func (x episodeSpace) victims() []string {
@@ -115,24 +124,25 @@ func (x episodeSpace) victims() []string {
 	case n == 1:
 		return []string{""}
 	case !x.seesLeader():
-		return []string{victimOne, victimAll}
+		return []string{faults.VictimOne, faults.VictimAll}
 	case majority(n) == n:
-		return []string{victimLeader, victimFollower, victimAll}
+		return []string{faults.VictimLeader, faults.VictimFollower, faults.VictimAll}
 	}
-	return []string{victimLeader, victimFollower, victimMajority, victimAll}
+	return []string{faults.VictimLeader, faults.VictimFollower, faults.VictimMajority, faults.VictimAll}
 }
 
 func (x episodeSpace) allowsBlow(blow faults.Kind) bool {
 	_, unsynced := x.target.CannotSync()
-	losesInKill := x.isFragile(target.FragileKill) || !x.thorough && lossyIn(x.target, target.BrokerEnded) != ""
+	losesInKill := x.isFragile(hazards.FragileKill) || !x.thorough && lossyIn(x.target, target.BrokerEnded) != ""
 	losesInPowerLoss := losesInKill || unsynced || !x.thorough && lossyIn(x.target, target.PowerWasLost) != ""
+	spec := blow.Spec()
 	switch {
-	case blow == faults.Kill && losesInKill, blow == faults.PowerLoss && losesInPowerLoss:
+	case spec.Kills() && losesInKill, spec.CutsPower && losesInPowerLoss:
 		return false
-	case faults.IsStop(blow) && x.isFragile(target.FragileStop):
+	case spec.Graceful && x.isFragile(hazards.FragileStop):
 		return false
 	}
-	return blow == NoBlow || slices.Contains(x.injects, blow)
+	return blow == faults.None || slices.Contains(x.injects, blow)
 }
 
 // restart returns the fault that restarts a broker. One that loses messages in any kill is stopped instead.
@@ -149,21 +159,21 @@ func (x episodeSpace) allowsImpairment(impairment string) bool {
 	}
 	survivesExit := x.allowsBlow(faults.Kill) // a broker may exit at a disk error
 	switch impairment {
-	case failingWrites:
-		return survivesExit && !x.isFragile(target.FragileWrite) && slices.Contains(x.injects, faults.DiskWriteShort)
-	case failingSyncs:
-		promisesSyncs := x.allowsBlow(faults.PowerLoss) && !x.reliesOnReplicas() && !x.isFragile(target.FragileSync)
+	case faults.FailingWrites:
+		return survivesExit && !x.isFragile(hazards.FragileWrite) && slices.Contains(x.injects, faults.DiskWriteShort)
+	case faults.FailingSyncs:
+		promisesSyncs := x.allowsBlow(faults.PowerLoss) && !x.reliesOnReplicas() && !x.isFragile(hazards.FragileSync)
 		return promisesSyncs && slices.Contains(x.injects, faults.FsyncError)
-	case failingReads:
+	case faults.FailingReads:
 		return slices.Contains(x.injects, faults.DiskReadError)
-	case resetConnections, halfOpenConnections, stalledConnections, cutFrames:
+	case faults.ResetConnections, faults.HalfOpenConnections, faults.StalledConnections, faults.CutFrames:
 		return len(without(x.faultsOfBreak(impairment), x.breaks...)) == 0
-	case slowDisk:
+	case faults.SlowDisk:
 		return slices.Contains(x.injects, faults.DiskSlow)
-	case partitioned:
+	case faults.Partitioned:
 		return clustered(x.target) && x.has(target.PeerLinks) && slices.Contains(x.injects, faults.Partition)
-	case laggingReplica:
-		return x.seesLeader() && x.allowsImpairment(partitioned)
+	case faults.LaggingReplica:
+		return x.seesLeader() && x.allowsImpairment(faults.Partitioned)
 	}
 	return true
 }
@@ -178,8 +188,8 @@ func (x episodeSpace) usableGroups() []string {
 
 // needsRoot reports whether the process world can test a hazard of the space only as root.
 func (x episodeSpace) needsRoot() bool {
-	return x.allowsBlow(faults.PowerLoss) || x.allowsImpairment(failingWrites) || x.allowsImpairment(partitioned) ||
-		x.allowsImpairment(resetConnections) && !x.target.Existing()
+	return x.allowsBlow(faults.PowerLoss) || x.allowsImpairment(faults.FailingWrites) || x.allowsImpairment(faults.Partitioned) ||
+		x.allowsImpairment(faults.ResetConnections) && !x.target.Existing()
 }
 
 // selects reports whether the scenario's keys leave an episode in.
@@ -189,44 +199,45 @@ func (x episodeSpace) selects(e Episode) bool {
 
 // makesSense reports whether the parts of an episode fit together.
 func (e Episode) makesSense() bool {
-	needsImpairment := e.Moment == during || e.Moment == restartInside || e.Moment == justAfter
-	needsRestart := e.Moment == restartInside || e.Moment == inRecovery || e.hasDiskErrors()
+	needsImpairment := e.Moment == faults.During || e.Moment == faults.RestartInside || e.Moment == faults.JustAfter
+	needsRestart := e.Moment == faults.RestartInside || e.Moment == faults.InRecovery || e.hasDiskErrors()
 	isUnderWay := e.Queue == faults.Publishing || e.Queue == faults.Held
+	blow := e.Blow.Spec()
 	switch {
-	case e.Blow == faults.Redeploy || e.Victim == victimEach:
-		return e.Blow == faults.Redeploy && e.Impairment == "" && e.Moment == ""
-	case e.Blow == NoBlow && e.breaksConnections():
+	case blow.NewContainer || e.Victim == faults.VictimEach:
+		return blow.NewContainer && e.Impairment == "" && e.Moment == ""
+	case e.Blow == faults.None && e.breaksConnections():
 		return isUnderWay && e.Moment == "" && e.Victim == ""
-	case e.Blow == NoBlow:
+	case e.Blow == faults.None:
 		return isUnderWay && e.Moment == "" && e.hasDiskErrors()
 	case e.breaksConnections():
-		return isUnderWay && e.Moment == during && e.Blow != faults.Pause
-	case e.Impairment == failingReads:
-		return e.Moment == restartInside && e.Blow != faults.Pause && e.Queue != faults.Empty
+		return isUnderWay && e.Moment == faults.During && !blow.Pauses
+	case e.Impairment == faults.FailingReads:
+		return e.Moment == faults.RestartInside && !blow.Pauses && e.Queue != faults.Empty
 	case e.Impairment == "" && needsImpairment, e.Impairment != "" && e.Moment == "":
 		return false
-	case e.Blow == faults.Pause && (needsRestart || e.Queue == faults.Empty):
+	case blow.Pauses && (needsRestart || e.Queue == faults.Empty):
 		return false
 	case e.Queue == faults.Empty: // without messages, only a restart meets an impairment
-		return e.Impairment == "" || e.Moment == restartInside && e.Impairment != laggingReplica
+		return e.Impairment == "" || e.Moment == faults.RestartInside && e.Impairment != faults.LaggingReplica
 	}
 	return true
 }
 
 func (e Episode) hasDiskErrors() bool {
-	return e.Impairment == failingWrites || e.Impairment == failingSyncs
+	return e.Impairment == faults.FailingWrites || e.Impairment == faults.FailingSyncs
 }
 
 func (e Episode) breaksConnections() bool { return slices.Contains(connectionBreaks(), e.Impairment) }
 
-func (e Episode) onlyBreaksConnections() bool { return e.Blow == NoBlow && e.breaksConnections() }
+func (e Episode) onlyBreaksConnections() bool { return e.Blow == faults.None && e.breaksConnections() }
 
 func (e Episode) cutsLinks() bool {
-	return e.Impairment == partitioned || e.Impairment == laggingReplica
+	return e.Impairment == faults.Partitioned || e.Impairment == faults.LaggingReplica
 }
 
 func (e Episode) hitsOneOfSeveral() bool {
-	return e.Victim == victimLeader || e.Victim == victimFollower || e.Victim == victimOne
+	return e.Victim == faults.VictimLeader || e.Victim == faults.VictimFollower || e.Victim == faults.VictimOne
 }
 
 // sparesOtherReplicas reports whether the episode has one victim, and leaves the others up to date.
@@ -235,7 +246,7 @@ func (e Episode) sparesOtherReplicas() bool { return e.hitsOneOfSeveral() && !e.
 // group returns the fault group of "faults: hazards" that an episode belongs to.
 func (e Episode) group() string {
 	switch {
-	case e.Blow == faults.PowerLoss || e.Impairment != "" && !e.cutsLinks() && !e.breaksConnections():
+	case e.Blow.Spec().CutsPower || e.Impairment != "" && !e.cutsLinks() && !e.breaksConnections():
 		return diskGroup
 	case e.breaksConnections():
 		return connectionsGroup

@@ -6,11 +6,10 @@ import (
 	"cmp"
 	"slices"
 
-	"pestle/checker"
 	"pestle/faults"
+	"pestle/hazards"
 	"pestle/history/random"
 	"pestle/internal/finding"
-	"pestle/systems/target"
 )
 
 // This file writes the faults of an episode.
@@ -68,8 +67,7 @@ func (w *stepWriter) await(conditions ...faults.Condition) {
 func (w *stepWriter) add(f faults.Fault, targets ...string) {
 	f.Episode, f.Overlap, f.Anchor = len(w.plan.Episodes), true, faults.Anchor{At: w.at}
 	f.Await, w.pending = w.pending, nil
-	spec, _ := faults.Find(f.Kind)
-	mayLackFUSE := failsDisk(spec) && w.plan.FailsContainerDisks() // the run still passes on such an engine
+	mayLackFUSE := f.Kind.Spec().ImpairsDisk() && w.plan.FailsContainerDisks() // the run still passes on such an engine
 	f.Maybe = f.Maybe || !w.needed || mayLackFUSE
 	for _, name := range targets {
 		f.Target = name
@@ -80,8 +78,8 @@ func (w *stepWriter) add(f faults.Fault, targets ...string) {
 
 func (w *stepWriter) begin(e drawnEpisode, r *random.Stream) {
 	w.drawnEpisode, w.random = e, r
-	w.Details.Long = w.Details.Long || e.outlasts
-	w.Details.Idle = w.Details.Idle || e.idles
+	w.Details.Long = w.Details.Long || e.Outlasts
+	w.Details.Idle = w.Details.Idle || e.Idles
 	w.plan.Episodes = append(w.plan.Episodes, e.Episode)
 }
 
@@ -99,10 +97,10 @@ func (w *stepWriter) write(e drawnEpisode, r *random.Stream) {
 	case w.Impairment != "":
 		w.impair(victims)
 	}
-	if w.Blow != NoBlow {
+	if w.Blow != faults.None {
 		w.writeBlows(victims)
 	}
-	if w.HasOnlyDiskErrors() || w.Impairment == failingReads {
+	if w.HasOnlyDiskErrors() || w.Impairment == faults.FailingReads {
 		w.restartIfUnserved(victims)
 	}
 	w.plan.Episodes[len(w.plan.Episodes)-1].Details = w.Details
@@ -116,13 +114,13 @@ func (w *stepWriter) writeBlows(victims []string) {
 		w.await(when(faults.Delayed, 1, briefWithin))
 	}
 	w.strike(victims)
-	if w.Queue == faults.Held && w.Blow != faults.Pause && !w.KeepsConsumers() { // the consumers must never finish what they hold
+	if w.Queue == faults.Held && !w.Blow.Spec().Pauses && !w.KeepsConsumers() { // the consumers must never finish what they hold
 		w.removeConsumers()
 	}
 	switch {
-	case w.Moment == inRecovery:
+	case w.Moment == faults.InRecovery:
 		w.strikeInRecovery(victims)
-	case w.Moment == restartInside && w.hasDiskErrors(): // a broker may need one restart on the healed disk
+	case w.Moment == faults.RestartInside && w.hasDiskErrors(): // a broker may need one restart on the healed disk
 		w.await(when(faults.Healed, 0, stepWithin), when(faults.Acks, enoughMessages, briefWithin))
 		w.add(faults.Fault{Kind: faults.Kill, For: w.downtime(), Maybe: true}, victims...)
 	}
@@ -144,19 +142,19 @@ func (w *stepWriter) drawVictims() []string {
 	t := w.space.target
 	brokers, roles := brokersOf(t), selectors(t, false)
 	switch w.Victim {
-	case victimLeader:
+	case faults.VictimLeader:
 		return roles[:1]
-	case victimFollower:
-		if w.Impairment == laggingReplica {
+	case faults.VictimFollower:
+		if w.Impairment == faults.LaggingReplica {
 			return roles[1:2]
 		}
 		return []string{pick(w.random, roles[1:])}
-	case victimOne:
+	case faults.VictimOne:
 		drawn := 1 + int(w.random.Below(int64(t.Size())))
-		w.Details.Broker = cmp.Or(w.Details.Broker, w.broker, drawn)
+		w.Details.Broker = cmp.Or(w.Details.Broker, w.Broker, drawn)
 		return []string{BrokerName(w.Details.Broker)}
-	case victimMajority:
-		if w.Impairment == laggingReplica {
+	case faults.VictimMajority:
+		if w.Impairment == faults.LaggingReplica {
 			return slices.Delete(roles, 1, 2)[:majority(t.Size())]
 		}
 		if !w.space.seesLeader() {
@@ -178,7 +176,7 @@ func (w *stepWriter) prepareQueue() {
 	if wouldFinishBacklog && !w.KeepsConsumers() {
 		w.removeConsumers()
 	}
-	if w.needed && w.Impairment == partitioned && !w.space.thorough {
+	if w.needed && w.Impairment == faults.Partitioned && !w.space.thorough {
 		w.spreadProducers()
 	}
 	switch w.Queue {
@@ -193,7 +191,7 @@ func (w *stepWriter) prepareQueue() {
 	case faults.Large:
 		w.Details.Messages = cmp.Or(w.Details.Messages, backlogOf(w.plan.Seed))
 		wanted := int64(w.Details.Messages)
-		w.await(when(faults.Large, min(wanted, checker.LargeBacklog*11/10), stepWithin/2), when(faults.Large, wanted, w.floodTime(wanted)))
+		w.await(when(faults.Large, min(wanted, faults.LargeBacklog*11/10), stepWithin/2), when(faults.Large, wanted, w.floodTime(wanted)))
 	}
 }
 
@@ -212,7 +210,7 @@ func backlogOf(seed uint64) int { return [...]int{2_100, 2_100, 5_200, 10_500}[(
 // mostHeld returns the number of messages that the consumers of the episode's channel are to hold.
 func (w *stepWriter) mostHeld() int64 {
 	most := int64(enoughMessages)
-	if w.HasOnlyDiskErrors() || w.Impairment == halfOpenConnections {
+	if w.HasOnlyDiskErrors() || w.Impairment == faults.HalfOpenConnections {
 		most = heldToAnswer
 	}
 	for _, c := range w.plan.Workload.Consumers {
@@ -246,21 +244,21 @@ func (w *stepWriter) impair(victims []string) {
 	f, targets, met := w.impairment(victims)
 	struck, started := when(faults.Struck, 0, stepWithin), when(faults.Started, 0, min(w.space.target.TypicalRecovery(), longestIsolation/2))
 	switch {
-	case w.Blow == NoBlow:
+	case w.Blow == faults.None:
 		f.Until = append(met, when(faults.Elapsed, 0, briefWithin/3))
-	case w.Moment == justAfter:
+	case w.Moment == faults.JustAfter:
 		f.Until = met
-	case w.Impairment == failingReads: // a broker that exits is started again meanwhile
+	case w.Impairment == faults.FailingReads:
 		f.Until = []faults.Condition{struck, started, when(faults.Elapsed, 0, briefWithin)}
-	case w.Moment == restartInside:
+	case w.Moment == faults.RestartInside:
 		f.Until = []faults.Condition{struck, started, when(faults.Sends, enoughMessages, briefWithin/2)}
 	default:
 		f.Until = []faults.Condition{struck}
 	}
 	w.add(f, targets...)
 	switch {
-	case w.Blow == NoBlow:
-	case w.Moment == justAfter:
+	case w.Blow == faults.None:
+	case w.Moment == faults.JustAfter:
 		w.await(when(faults.Healed, 0, stepWithin), when(faults.Acks, enoughMessages, briefWithin))
 	case w.Queue != faults.Empty:
 		w.await(met...)
@@ -273,7 +271,7 @@ func (w *stepWriter) impairment(victims []string) (f faults.Fault, targets []str
 	f = faults.Fault{For: longestIsolation, Maybe: true}
 	met = []faults.Condition{when(faults.Sends, enoughMessages, briefWithin)}
 	switch w.Impairment {
-	case failingWrites:
+	case faults.FailingWrites:
 		f.Kind, f.Count, f.Files = faults.DiskWriteShort, always, faults.MessageFiles
 		w.Details.Error = w.drawWriteError()
 		switch w.Details.Error {
@@ -282,17 +280,17 @@ func (w *stepWriter) impairment(victims []string) (f faults.Fault, targets []str
 		case oneShortWrite:
 			f.Count = 1
 		}
-	case failingSyncs:
+	case faults.FailingSyncs:
 		f.Kind, f.Count, f.Files = faults.FsyncError, always, faults.MessageFiles
-	case failingReads:
+	case faults.FailingReads:
 		f.Kind, f.Rate, f.Files, met = faults.DiskReadError, w.drawReadErrors(), faults.MessageFiles, nil
 		w.Details.AllFiles = w.Details.AllFiles || !w.listed && w.Details.Error == someReads
-	case slowDisk:
+	case faults.SlowDisk:
 		f.Kind, f.Factor = faults.DiskSlow, w.random.Between(10, 50)
 	default:
 		return w.isolation(victims)
 	}
-	if !w.listed && w.hasDiskErrors() && w.Moment == restartInside { // a start also writes other files, and syncs directories
+	if !w.listed && w.hasDiskErrors() && w.Moment == faults.RestartInside { // a start also writes other files, and syncs directories
 		w.Details.AllFiles = w.Queue == faults.Empty || w.random.Permille(500)
 	}
 	if w.Details.AllFiles {
@@ -303,7 +301,7 @@ func (w *stepWriter) impairment(victims []string) (f faults.Fault, targets []str
 
 // drawReadErrors returns the share of the reads that fail, in permille.
 func (w *stepWriter) drawReadErrors() int64 {
-	if w.someReads || !w.needed && w.random.Permille(500) {
+	if w.SomeReads || !w.needed && w.random.Permille(500) {
 		w.Details.Error = someReads
 	}
 	w.Details.Error = cmp.Or(w.Details.Error, allReads)
@@ -317,14 +315,14 @@ func (w *stepWriter) drawWriteError() string {
 	if w.listed {
 		return cmp.Or(w.Details.Error, shortWrites)
 	}
-	kind := w.failure
+	kind := w.Failure
 	if kind == "" {
 		kind = pick(w.random, w.writeFailures())
 	}
 	switch {
 	case kind == faults.DiskFull:
 		return fullDisk
-	case (w.Moment == justAfter || w.Blow == NoBlow && !w.needed) && (w.once || w.random.Permille(500)):
+	case (w.Moment == faults.JustAfter || w.Blow == faults.None && !w.needed) && (w.Once || w.random.Permille(500)):
 		return oneShortWrite
 	}
 	return shortWrites
@@ -343,7 +341,7 @@ func (w *stepWriter) isolation(victims []string) (f faults.Fault, targets []stri
 	within := min(beyondBound, longestIsolation)
 	f = faults.Fault{Kind: faults.Partition, Shape: faults.Isolate, Among: faults.Broker, For: within + 4*second}
 	switch {
-	case w.Impairment == laggingReplica:
+	case w.Impairment == faults.LaggingReplica:
 		return f, []string{faults.Follower(1)}, []faults.Condition{when(faults.Acks, 4*enoughMessages, within)}
 	case !w.space.seesLeader() && w.Details.Long: // no election can be seen to end
 		f.For = beyondBound + 4*second
@@ -366,7 +364,7 @@ func (w *stepWriter) downtime() int64 { return w.random.Between(20, 300) * milli
 
 func (w *stepWriter) blow() faults.Fault {
 	f := faults.Fault{Kind: w.Blow, For: w.downtime()}
-	if w.Blow == faults.PowerLoss {
+	if w.Blow.Spec().CutsPower {
 		f.Model = w.drawModel()
 		w.Details.Model = cmp.Or(w.Details.Model, f.Model)
 	}
@@ -379,15 +377,15 @@ func (w *stepWriter) drawModel() string {
 	}
 	models := w.space.powerLossModels()
 	drawn := pick(w.random, models)
-	if slices.Contains(models, w.model) {
-		return w.model
+	if slices.Contains(models, w.Model) {
+		return w.Model
 	}
 	return drawn
 }
 
 func (w *stepWriter) strike(victims []string) {
 	f := w.blow()
-	failsOver := w.Victim == victimLeader && w.Impairment == "" && w.Moment == ""
+	failsOver := w.Victim == faults.VictimLeader && w.Impairment == "" && w.Moment == ""
 	switch {
 	case w.Details.Long && w.Impairment == "" && !clustered(w.space.target): // no other broker has to serve meanwhile
 		f.For = min(max(w.plan.Workload.MsgTimeout, longestDelay), longestIsolation) + second
@@ -396,10 +394,10 @@ func (w *stepWriter) strike(victims []string) {
 	case failsOver:
 		f.For = min(w.plan.Phases.Recovery, longestIsolation)
 		f.Until = []faults.Condition{when(faults.Replaced, 0, f.For)}
-	case w.Blow == faults.Pause: // a send times out, and is tried again
+	case w.Blow.Spec().Pauses: // a send times out, and is tried again
 		f.For = min(w.plan.Workload.Timeout, 5*second) + w.random.Between(200, 500)*millisecond
 	}
-	if w.Victim != victimEach {
+	if w.Victim != faults.VictimEach {
 		w.add(f, victims...)
 		return
 	}
@@ -441,17 +439,17 @@ func (w *stepWriter) strikeInRecovery(victims []string) {
 
 func (w *stepWriter) drawSecondBlow(victims []string) string {
 	canTrace := w.traces && !faults.IsSelector(victims[0])
-	canCut := w.Blow != faults.Stop && !w.space.target.Existing()
+	canCut := !w.Blow.Spec().Graceful && !w.space.target.Existing()
 	switch {
 	case w.listed:
 		return cmp.Or(w.Details.Again, againWhenReady)
-	case w.reboots:
+	case w.Reboots:
 		return againReboot
-	case canTrace && w.atWriting:
+	case canTrace && w.AtWriting:
 		return againAtWrite
 	case canTrace && w.random.Permille(700):
 		return pick(w.random, []string{againAtWrite, againAtWrite, againAtSync, againAtSync, againAtRead})
-	case canCut && (w.atWriting || w.random.Permille(500)):
+	case canCut && (w.AtWriting || w.random.Permille(500)):
 		return againAtStart
 	}
 	return againWhenReady
@@ -459,7 +457,7 @@ func (w *stepWriter) drawSecondBlow(victims []string) string {
 
 func (w *stepWriter) addAtFileOperation(f faults.Fault, operation string, victims []string) {
 	files := faults.MessageFiles
-	sparesWrites := w.space.isFragile(target.FragileWrite) || slices.Contains(w.space.leftOut, againAtWrite)
+	sparesWrites := w.space.isFragile(hazards.FragileWrite) || slices.Contains(w.space.leftOut, againAtWrite)
 	if operation == "write" && sparesWrites { // the blow could leave half a message, as a failed write does
 		files = "*"
 	}

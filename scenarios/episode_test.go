@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/checker"
 	"pestle/faults"
+	"pestle/hazards"
 	"pestle/internal/testsize"
 )
 
@@ -40,33 +40,33 @@ func plannedHazards(p Plan) (names []string) {
 		}
 	}
 	for _, f := range p.Faults {
-		add(checker.HazardPartition, f.Kind == faults.Partition && f.Target == faults.Leader && f.For >= 10*second)
+		add("partition", f.Kind == faults.Partition && f.Target == faults.Leader && f.For >= 10*second)
 		if f.Episode == 0 {
 			continue
 		}
 		e := p.Episodes[f.Episode-1]
-		add(checker.HazardConnectionLoss, f.Kind == faults.Reset)
-		add(checker.HazardReadError, f.Kind == faults.DiskReadError)
-		add(checker.HazardLargeBacklog, e.Queue == faults.Large)
-		if e.Victim == VictimConsumer || f.Kind != e.Blow || !f.OnBroker() || e.Queue == faults.Empty {
-			add(checker.HazardRedelivery, e.Victim == VictimConsumer)
+		add("connection-loss", f.Kind == faults.Reset)
+		add("read-error", f.Kind == faults.DiskReadError)
+		add("large-backlog", e.Queue == faults.Large)
+		if e.Victim == faults.VictimConsumer || f.Kind != e.Blow || !f.OnBroker() || e.Queue == faults.Empty {
+			add("redelivery", e.Victim == faults.VictimConsumer)
 			continue
 		}
-		crash, powerLoss, all := checker.IsCrash(string(e.Blow)), e.Blow == faults.PowerLoss, e.Victim == victimAll || e.Victim == ""
-		add(checker.HazardNodeCrash, crash)
-		add(checker.HazardClusterCrash, crash && all)
-		add(checker.HazardPowerLoss, powerLoss)
-		add(checker.HazardClusterPowerLoss, powerLoss && all)
-		add(checker.HazardDirectoryLoss, f.Model == faults.ModelTotal && all)
-		add(checker.HazardWriteError, crash && e.Impairment == failingWrites)
-		add(checker.HazardSyncError, powerLoss && e.Impairment == failingSyncs)
-		add(checker.HazardGracefulStop, e.Blow == faults.Stop)
-		add(checker.HazardDelayedMessages, crash && e.Queue == faults.Delayed)
-		add(checker.HazardLeaderChange, e.Victim == victimLeader && f.For > p.Phases.Recovery)
-		add(checker.HazardLongOutage, e.hitsOneOfSeveral() && f.For > p.Phases.Recovery)
+		crash, powerLoss, all := e.Blow.Spec().Crashes(), e.Blow == faults.PowerLoss, e.Victim == faults.VictimAll || e.Victim == ""
+		add("node-crash", crash)
+		add("cluster-crash", crash && all)
+		add("power-loss", powerLoss)
+		add("cluster-power-loss", powerLoss && all)
+		add("directory-loss", f.Model == faults.ModelTotal && all)
+		add("write-error", crash && e.Impairment == faults.FailingWrites)
+		add("sync-error", powerLoss && e.Impairment == faults.FailingSyncs)
+		add("graceful-stop", e.Blow == faults.Stop)
+		add("delayed-messages", crash && e.Queue == faults.Delayed)
+		add("leader-change", e.Victim == faults.VictimLeader && f.For > p.Phases.Recovery)
+		add("long-outage", e.hitsOneOfSeveral() && f.For > p.Phases.Recovery)
 	}
-	add(checker.HazardLeaseExpiry, slices.ContainsFunc(p.Workload.Consumers, func(c Consumer) bool { return c.ForgetPermille > 0 }))
-	add(checker.HazardReplicaRead, p.Phases.ReadReplicas)
+	add("lease-expiry", slices.ContainsFunc(p.Workload.Consumers, func(c Consumer) bool { return c.ForgetPermille > 0 }))
+	add("replica-read", p.Phases.ReadReplicas)
 	return names
 }
 
@@ -74,12 +74,12 @@ func plannedHazards(p Plan) (names []string) {
 func requiredHazards(p Plan, world string) (names []string) {
 	scope := p.HazardScope(world)
 	ofClusters := []string{
-		checker.HazardClusterCrash, checker.HazardClusterPowerLoss, checker.HazardPartition,
-		checker.HazardLeaderChange, checker.HazardLongOutage, checker.HazardReplicaRead,
+		"cluster-crash", "cluster-power-loss", "partition",
+		"leader-change", "long-outage", "replica-read",
 	}
-	for _, h := range checker.Hazards() {
+	for _, h := range hazards.All() {
 		applies := !slices.Contains(scope.Inapplicable, h.Name) && (clustered(p.Target) || !slices.Contains(ofClusters, h.Name))
-		if applies && (h.Name != checker.HazardRedeploy || scope.Redeployable) && scope.Limits[h.Name] == "" {
+		if applies && (h.Name != "redeploy" || scope.Project) && scope.Limits[h.Name] == "" {
 			names = append(names, h.Name)
 		}
 	}
@@ -124,7 +124,7 @@ func TestEachSeedOfHazardsPlansEveryHazard(t *testing.T) {
 			if missing := without(requiredHazards(p, WorldProcess), plannedHazards(p)...); len(missing) > 0 {
 				t.Errorf("seed %d of %s nodes does not plan %v", p.Seed, nodes, missing)
 			}
-			if limit := p.HazardScope(WorldProcess).Limits; limit[checker.HazardGracefulStop]+limit[checker.HazardDelayedMessages] != "" {
+			if limit := p.HazardScope(WorldProcess).Limits; limit["graceful-stop"]+limit["delayed-messages"] != "" {
 				t.Errorf("seed %d of %s nodes has the limits %v", p.Seed, nodes, limit)
 			}
 		}
@@ -146,7 +146,7 @@ func partCombinations(list []Episode, size int) map[string]bool {
 		}
 	}
 	for _, e := range list {
-		if e.Victim != VictimConsumer {
+		if e.Victim != faults.VictimConsumer {
 			parts := e.parts()
 			extend(parts[:], "", size)
 		}
@@ -188,15 +188,15 @@ func TestEpisodesLeaveOut(t *testing.T) {
 		matches        func(Episode) bool
 		drawn          bool
 	}{
-		{"targets/nats", "", has(slowDisk), false},
-		{"targets/nats", "restore=slow-disk", has(slowDisk), true},
+		{"targets/nats", "", has(faults.SlowDisk), false},
+		{"targets/nats", "restore=slow-disk", has(faults.SlowDisk), true},
 		{"targets/nats", "target.settings.sync_interval=default", has("power-loss"), false},
-		{"targets/rabbitmq", "", has(partitioned), true},
-		{"targets/rabbitmq", "avoid=all", has(partitioned), false},
+		{"targets/rabbitmq", "", has(faults.Partitioned), true},
+		{"targets/rabbitmq", "avoid=all", has(faults.Partitioned), false},
 		{"targets/kafka", "", blackout, false},
-		{"targets/redis", "", has(failingSyncs), false},
+		{"targets/redis", "", has(faults.FailingSyncs), false},
 		{"targets/redis", "faults=[] few={}", has("kill"), false},
-		{"targets/nsq", "", func(e Episode) bool { return e.Blow == faults.Kill && e.Victim != VictimConsumer }, false},
+		{"targets/nsq", "", func(e Episode) bool { return e.Blow == faults.Kill && e.Victim != faults.VictimConsumer }, false},
 		{"hazards", "", outsideCrash, true},
 		{"hazards", "groups=crash", outsideCrash, false},
 	} {
@@ -235,7 +235,7 @@ func TestAnOmissionMayNameOnlyPartsOfEpisodes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := slices.ContainsFunc(plan.Episodes, func(e Episode) bool { return e.Impairment == slowDisk }); got != want {
+		if got := slices.ContainsFunc(plan.Episodes, func(e Episode) bool { return e.Impairment == faults.SlowDisk }); got != want {
 			t.Errorf("%q: the plan has a slow disk: %v, want %v", restore, got, want)
 		}
 	}
@@ -290,7 +290,7 @@ func TestEachKindOfFaultIsDrawnOrNamed(t *testing.T) {
 			isNamed := slices.ContainsFunc(familiesOutside(plans[0].Target), func(f family) bool {
 				return slices.Contains(f.kinds, spec.Kind) && strings.Contains(plans[0].Omissions[at].Reason, f.name)
 			})
-			if faultRunsIn(c.world, plans[0].Target, spec.Kind) == nil && !isDrawn && !isNamed {
+			if plans[0].siteIn(c.world).obstacleTo(faults.Fault{Kind: spec.Kind}, ofWorld) == nil && !isDrawn && !isNamed {
 				t.Errorf("%s %s: %s is neither drawn nor named", c.world, c.settings, spec.Kind)
 			}
 		}
@@ -307,7 +307,7 @@ func TestChainsAreShortAndSpareTheEpisodesWithoutARestart(t *testing.T) {
 				continue
 			}
 			chained++
-			if length > longestChain || e.Blow == NoBlow || p.Episodes[i+1].Blow == NoBlow {
+			if length > longestChain || e.Blow == faults.None || p.Episodes[i+1].Blow == faults.None {
 				t.Errorf("seed %d chains episode %d, %s", p.Seed, i+1, e.Describe())
 			}
 		}

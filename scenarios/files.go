@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"pestle/checker"
+	"pestle/hazards"
 	"pestle/internal/filepoint"
 	"pestle/internal/form"
 	"pestle/internal/worlds"
@@ -152,7 +153,7 @@ func whyNoSweptPowerLoss(t Target) string {
 	case cannotSync(t):
 		return "The broker does not promise to survive a power loss with these settings."
 	}
-	return cmp.Or(t.WhyFragile(target.FragileKill), t.WhyFragile(target.FragileBlackout))
+	return cmp.Or(t.WhyFragile(hazards.FragileKill), t.WhyFragile(hazards.FragileBlackout))
 }
 
 func (p Plan) validateFiles() error {

@@ -37,7 +37,7 @@ func (s Scenario) usableGroups() []string {
 	}
 	return slices.DeleteFunc(without(s.groups(), s.avoidedGroups...), func(name string) bool {
 		return !slices.ContainsFunc(s.faults, func(f faultLine) bool {
-			return f.group == name && f.after == nil && f.chance > 0 && s.externalLineRefusal(f) == "" && !s.omitsLine(f)
+			return f.group == name && f.after == nil && f.chance > 0 && s.externalObstacle(f) == nil && !s.omitsLine(f)
 		})
 	})
 }

@@ -99,7 +99,8 @@ func (s Scenario) withHazardOmissions() Scenario {
 	asRoot := s
 	asRoot.unprivileged = false
 	drawsEpisodes := s.hasEpisodes() && !s.listsEpisodes()
-	if drawsEpisodes && s.lacksRootIn(s.selectedWorld()) && asRoot.episodeSpace(s.most, nil).needsRoot() {
+	lacksRoot := s.siteIn(s.selectedWorld()).obstacleTo(onAnyBroker(faults.PowerLoss), ofRoot) != nil
+	if drawsEpisodes && lacksRoot && asRoot.episodeSpace(s.most, nil).needsRoot() {
 		s.knownOmissions = append(slices.Clone(s.knownOmissions), forLackOfRoot())
 	}
 	if drawsEpisodes && s.lacksPermittedPowerLoss() {
@@ -131,7 +132,7 @@ func forLackOfPermission() Omission {
 // and no omission says so yet.
 func (s Scenario) lacksPermittedPowerLoss() bool {
 	isOmitted := slices.ContainsFunc(s.knownOmissions, func(o Omission) bool { return o.Name == string(faults.PowerLoss) })
-	if isOmitted || !lacksPermission(s.selectedWorld(), s.Target, s.permitsHolder(), faults.PowerLoss) {
+	if isOmitted || !s.siteIn(s.selectedWorld()).lacksOnlyPermission(faults.PowerLoss) {
 		return false
 	}
 	permitted := s.episodeSpace(s.most, nil)

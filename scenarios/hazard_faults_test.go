@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"pestle/checker"
 	"pestle/faults"
 	"pestle/systems/target"
 )
@@ -59,10 +58,10 @@ func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 			"disk-full disk-write-short fsync-error kill partition power-loss", "",
 		},
 		{"a system that relies on its replicas", "target: {kind: kafka, nodes: 3}", WorldProcess, true, "disk-full disk-write-short kill partition power-loss", "cluster-power-loss directory-loss sync-error"},
-		{"a system with known defects", "target: {kind: beanstalkd}", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", "replica-read"},
+		{"a system with known defects", "target: {kind: beanstalkd}", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", ""},
 		{"a single replica of a system that relies on several", "target: {kind: kafka}", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", ""},
 		{"a setting that its vendor warns of", "target: {kind: redis, settings: {appendfsync: everysec}}", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", ""},
-		{"a system file that disclaims them", "target: {file: ../docs/examples/beanstalkd/system.yaml}", WorldProcess, true, "kill power-loss", "directory-loss replica-read sync-error write-error"},
+		{"a system file that disclaims them", "target: {file: ../docs/examples/beanstalkd/system.yaml}", WorldProcess, true, "kill power-loss", "directory-loss sync-error write-error"},
 		{"an existing cluster with commands", strings.Replace(existing, "%s", ", kill: [a], start: [b]", 1), WorldProcess, false, "kill", ""},
 		{"an existing cluster without", strings.Replace(existing, "%s", "", 1), WorldProcess, false, "", ""},
 	} {
@@ -75,7 +74,7 @@ func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 			if got := strings.Join(slices.Sorted(maps.Keys(limits)), " "); !plan.Target.Existing() && got != c.limited {
 				t.Errorf("limited: %q, want %q", got, c.limited)
 			}
-			if why := limits[checker.HazardNodeCrash]; why != "" {
+			if why := limits["node-crash"]; why != "" {
 				t.Errorf("a crash is not required: %s", why)
 			}
 		})

@@ -16,7 +16,7 @@ func TestDelayedMessagesApplyOnlyWhereAMessageCanBeDelayed(t *testing.T) {
 		"target: {kind: redis}":  false,
 	} {
 		scope := hazardPlan(t, text, WorldProcess, true).HazardScope(WorldProcess)
-		if got := !slices.Contains(scope.Inapplicable, checker.HazardDelayedMessages); got != applies {
+		if got := !slices.Contains(scope.Inapplicable, "delayed-messages"); got != applies {
 			t.Errorf("%s: applies is %t, want %t", text, got, applies)
 		}
 	}
@@ -30,14 +30,14 @@ func TestAHazardThatAScenarioCouldTestHasNoLimit(t *testing.T) {
 		plan                Plan
 		want                checker.Lack
 	}{
-		{"listed faults", WorldSim, checker.HazardGracefulStop, own, checker.Lack{Needs: checker.NeedsEpisodes, Switch: "--set faults=hazards"}},
-		{"no read of the replicas", WorldSim, checker.HazardReplicaRead, own, checker.Lack{Needs: checker.NeedsEpisodes, Switch: "--set faults=hazards"}},
-		{"no root", WorldProcess, checker.HazardPartition, hazardPlan(t, nats, WorldProcess, false), checker.Lack{Needs: checker.NeedsRoot}},
+		{"listed faults", WorldSim, "graceful-stop", own, checker.Lack{Needs: checker.NeedsEpisodes, Switch: "--set faults=hazards"}},
+		{"no read of the replicas", WorldSim, "replica-read", own, checker.Lack{Needs: checker.NeedsEpisodes, Switch: "--set faults=hazards"}},
+		{"no root", WorldProcess, "partition", hazardPlan(t, nats, WorldProcess, false), checker.Lack{Needs: checker.NeedsRoot}},
 		{
-			"no permission", WorldDocker, checker.HazardSyncError, hazardPlan(t, nats, WorldDocker, true),
+			"no permission", WorldDocker, "sync-error", hazardPlan(t, nats, WorldDocker, true),
 			checker.Lack{Needs: checker.NeedsPermission, Switch: "--set compose.allow=power-loss"},
 		},
-		{"only chance", WorldDocker, checker.HazardPartition, hazardPlan(t, nats, WorldDocker, true), checker.Lack{Needs: checker.NeedsSeeds}},
+		{"only chance", WorldDocker, "partition", hazardPlan(t, nats, WorldDocker, true), checker.Lack{Needs: checker.NeedsSeeds}},
 	} {
 		scope := c.plan.HazardScope(c.world)
 		if got := scope.Lacks[c.hazard]; got != c.want || scope.Limits[c.hazard] != "" {
@@ -54,7 +54,7 @@ func TestHazardFaultsOnTheCommandLineReplaceListedEpisodes(t *testing.T) {
 
 func TestASystemFileCanLimitAHazard(t *testing.T) {
 	plan := hazardPlan(t, "target: {file: ../docs/examples/beanstalkd/system.yaml}", WorldProcess, true)
-	for _, name := range []string{checker.HazardRedelivery, checker.HazardGracefulStop, checker.HazardDelayedMessages} {
+	for _, name := range []string{"redelivery", "graceful-stop", "delayed-messages"} {
 		plan.Target.Description.Promises.Not[name] = "by design"
 		want := "The system file does not promise to survive " + name + ": by design."
 		if got := plan.HazardScope(WorldProcess).Limits[name]; got != want {
@@ -74,17 +74,17 @@ func TestAHazardOfAnExistingClusterNamesTheCommandsThatItLacks(t *testing.T) {
 		first, others, hazard string
 		want                  checker.Lack
 	}{
-		{kills, kills + ", stop: [c]", checker.HazardGracefulStop, lacking("target.running.0.stop", "")},
-		{kills, stops, checker.HazardClusterCrash, lacking("target.running.1.kill, target.running.2.kill", "")},
-		{stops, kills, checker.HazardDelayedMessages, lacking("target.running.0.kill", "")},
-		{"", kills, checker.HazardNodeCrash, lacking("target.running.0.kill, target.running.0.start", "")},
-		{"", stops, checker.HazardLongOutage, lacking("target.running.0.stop, target.running.0.start", "")},
-		{stops, kills, checker.HazardLargeBacklog, lacking("target.running.0.kill", fmt.Sprintf(floods, "kill"))},
-		{stops, stops, checker.HazardLargeBacklog, checker.Lack{Needs: checker.NeedsEpisodes, Switch: fmt.Sprintf(floods, "stop")}},
-		{stops, stops, checker.HazardGracefulStop, seeds},
-		{stops, stops, checker.HazardLongOutage, seeds},
-		{kills, kills, checker.HazardNodeCrash, seeds},
-		{"", "", checker.HazardRedelivery, seeds},
+		{kills, kills + ", stop: [c]", "graceful-stop", lacking("target.running.0.stop", "")},
+		{kills, stops, "cluster-crash", lacking("target.running.1.kill, target.running.2.kill", "")},
+		{stops, kills, "delayed-messages", lacking("target.running.0.kill", "")},
+		{"", kills, "node-crash", lacking("target.running.0.kill, target.running.0.start", "")},
+		{"", stops, "long-outage", lacking("target.running.0.stop, target.running.0.start", "")},
+		{stops, kills, "large-backlog", lacking("target.running.0.kill", fmt.Sprintf(floods, "kill"))},
+		{stops, stops, "large-backlog", checker.Lack{Needs: checker.NeedsEpisodes, Switch: fmt.Sprintf(floods, "stop")}},
+		{stops, stops, "graceful-stop", seeds},
+		{stops, stops, "long-outage", seeds},
+		{kills, kills, "node-crash", seeds},
+		{"", "", "redelivery", seeds},
 	} {
 		const node = "{address: '127.0.0.1:%[1]d', http: '127.0.0.1:1%[1]d'%[2]s}, "
 		text := "target: {running: [" + fmt.Sprintf(node, 1, c.first) + fmt.Sprintf(node, 2, c.others) + fmt.Sprintf(node, 3, c.others) + "]}"
@@ -118,7 +118,7 @@ func TestAShortDrainDoesNotLeaveDelayedMessagesToChance(t *testing.T) {
 		if hasEpisode != c.hasEpisode {
 			t.Errorf("%s: the drain has %d ns, and an episode has delayed messages: %t", c.name, p.Phases.DrainWithin, hasEpisode)
 		}
-		if got := p.HazardScope(WorldSim).Lacks[checker.HazardDelayedMessages].Switch; got != c.advice {
+		if got := p.HazardScope(WorldSim).Lacks["delayed-messages"].Switch; got != c.advice {
 			t.Errorf("%s: the advice is %q, want %q", c.name, got, c.advice)
 		}
 	}

@@ -115,9 +115,9 @@ func TestContradictionsInAFile(t *testing.T) {
 		{"other nodes than run", running("nsq", "nodes: 3"), `5:70: target.nodes is 3, but target.running lists 1; remove target.nodes`},
 		{"running without administration", smallest + "target: {kind: nsq, running: [{address: \"a:1\"}]}\n", `5:32: target.running.0.http is missing; set it to the host:port of this nsq broker's HTTP API`},
 		{"running in containers", running("nsq", "") + "worlds: [docker]\n", `5:30: target.running is not supported by one of the environments that the key "worlds" lists: --world docker cannot connect to an existing cluster`},
-		{"pause without commands", fault(freeze) + "target: {kind: redis, running: [{address: \"a:1\"}]}\n", `6:26: faults.0.kind is pause, which requires target.running.0.pause and target.running.0.resume; write each command as a list of the program and its arguments`},
-		{"wipe what runs", fault("{kind: wipe, target: leader, for: 1s}") + "properties: [no-data-corruption]\ntarget: {kind: kafka, running: [{address: \"a:1\"}, {address: \"b:1\"}, {address: \"c:1\"}]}\n", `6:12: faults.0.kind is wipe, which Pestle cannot inject into the brokers of target.running`},
-		{"majority of what runs", fault("{kind: partition, shape: majority, target: leader, for: 1s}") + "target: {kind: kafka, running: [{address: \"a:1\"}, {address: \"b:1\"}, {address: \"c:1\"}]}\n", `6:12: faults.0.kind is partition, which affects traffic between brokers, and with target.running that traffic does not pass through Pestle's proxy`},
+		{"pause without commands", fault(freeze) + "target: {kind: redis, running: [{address: \"a:1\"}]}\n", `6:26: faults.0.kind is not supported: a pause fault requires target.running.0.pause and target.running.0.resume; write each command as a list of the program and its arguments`},
+		{"wipe what runs", fault("{kind: wipe, target: leader, for: 1s}") + "properties: [no-data-corruption]\ntarget: {kind: kafka, running: [{address: \"a:1\"}, {address: \"b:1\"}, {address: \"c:1\"}]}\n", `6:12: faults.0.kind is not supported: Pestle cannot inject this wipe fault into the brokers of target.running; remove target.running`},
+		{"majority of what runs", fault("{kind: partition, shape: majority, target: leader, for: 1s}") + "target: {kind: kafka, running: [{address: \"a:1\"}, {address: \"b:1\"}, {address: \"c:1\"}]}\n", `6:12: faults.0.kind is not supported: this partition fault affects traffic between brokers, and with target.running that traffic does not pass through Pestle's proxy; remove target.running`},
 
 		{"channel twice", with(3, "  channels: [{name: a}, {name: a}]"), `3:32: workload.channels.1.name is a, which is the name of an earlier channel`},
 		{"channels after chaos", strings.Replace(with(2, "workload:\n  consume: after-chaos"), "{name: all}", "{name: a}, {name: b}", 1), `4:13: workload.channels has 2 channels, but workload.consume: after-chaos allows only one, because only the first channel that is created gets the topic's backlog`},
@@ -187,7 +187,7 @@ func TestWorldsInAFile(t *testing.T) {
 	const starved = "faults:\n  - {kind: cpu-slow, target: broker, for: 1s, factor: 9}\n"
 	const point = "faults:\n  - {kind: kill, target: broker, for: 1s, after: {point: ack}}\n"
 	for _, c := range []struct{ name, lines, want string }{
-		{"kind", both + starved, "7:6: faults.0 is not supported by one of the environments that the key \"worlds\" lists: --world process cannot inject a cpu-slow fault"},
+		{"kind", both + starved, "7:6: faults.0 is not supported by one of the environments that the key \"worlds\" lists: --world process cannot inject a cpu-slow fault; use --world sim or docker"},
 		{"kind in sim", sim + starved, ""},
 		{"kind in any that can", starved, ""},
 		{"kind in containers only", starved + "target: {kind: nsq}\n", ""},

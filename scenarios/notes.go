@@ -59,11 +59,11 @@ func (s Scenario) Gaps() (gaps []gap.Gap) {
 
 // lineGap returns the gap of a fault line that an existing cluster cannot get.
 func (s Scenario) lineGap(f faultLine) (g gap.Gap, leftOut bool) {
-	why := s.withNodes(s.nodes[0]).externalLineRefusal(f)
-	if f.chance == 0 || why == "" {
+	o := s.withNodes(s.nodes[0]).externalObstacle(f)
+	if f.chance == 0 || o == nil {
 		return g, false
 	}
-	return gap.New(gap.Unsupported, "broker-"+f.kind, "the scenario has a "+f.kind+" fault, "+why), true
+	return gap.New(gap.Unsupported, "broker-"+f.kind, o.String()), true
 }
 
 // defaultFaultsNote returns a note that lists the default faults that apply to the target.
@@ -92,7 +92,7 @@ func (s Scenario) defaultFaultsNote() []string {
 
 // possible reports whether the scenario's fault entry can appear in the plan of any seed.
 func (s Scenario) possible(f faultLine) bool {
-	return f.chance > 0 && s.withNodes(s.nodes[0]).externalLineRefusal(f) == ""
+	return f.chance > 0 && s.withNodes(s.nodes[0]).externalObstacle(f) == nil
 }
 
 // lineNotes returns warnings about an entry of the scenario's faults list that will not

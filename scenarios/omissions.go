@@ -12,7 +12,6 @@ import (
 	"pestle/faults"
 	"pestle/internal/form"
 	"pestle/internal/gap"
-	"pestle/internal/worlds"
 )
 
 // This file handles what a scenario knowingly does not test: the keys omits and restore, and
@@ -170,15 +169,16 @@ func bindOmissions(v form.Values, root *form.Node) (left []Omission, err error) 
 // with an omission that says so, if the power cannot be cut where the scenario runs.
 func (s Scenario) withFallbacks() Scenario {
 	o := Omission{Name: string(faults.PowerLoss)}
-	switch world := s.selectedWorld(); {
-	case s.Target.Existing():
-		o.Reason, o.Switch = "Pestle cannot cut the power of an existing cluster", "remove target.running"
-	case s.compose != nil && !s.compose.Allows(AllowPowerLoss), isInstalledInContainers(world, s.Target) && !s.allowsPrivilegedDisks():
-		o.Reason, o.Switch = "compose.allow does not permit a power loss", allowPowerLoss
-	case s.lacksRootIn(world):
-		o.Reason, o.Switch = "A power loss needs root", "run as root"
-	default:
+	found := s.siteIn(s.selectedWorld()).obstacleTo(onAnyBroker(faults.PowerLoss), ofExistingCluster|ofPermission|ofRoot)
+	switch {
+	case found == nil:
 		return s
+	case found.cause == ofExistingCluster:
+		o.Reason, o.Switch = "Pestle cannot cut the power of an existing cluster", found.remedy
+	case found.cause == ofPermission:
+		o.Reason, o.Switch = "compose.allow does not permit a power loss", allowPowerLoss
+	default:
+		o.Reason, o.Switch = "A power loss needs root", found.remedy
 	}
 	o.Reason += ", so kills take its place. A kill does not test that writes are synced."
 	if !slices.ContainsFunc(s.faults, faultLine.canFallBack) {
@@ -191,12 +191,6 @@ func (s Scenario) withFallbacks() Scenario {
 		}
 	}
 	return s
-}
-
-// lacksRootIn reports whether the world needs the kernel's loop devices and network namespaces, and
-// this process may not use them.
-func (s Scenario) lacksRootIn(world string) bool {
-	return s.unprivileged && worlds.Has(world, worlds.DiskFaultsInAnySystem) && !worlds.Has(world, worlds.Emulated)
 }
 
 // canFallBack reports whether f is a power loss that another fault may replace.

@@ -165,7 +165,7 @@ func (s Scenario) heldAdvice(f, cause faultLine) string {
 		advice = "shorten " + cause.name + " to " + form.FormatDuration(maxTimeout-faults.Settle) + " and set after.delay to " + form.FormatDuration(maxTimeout) + ", which is the longest delay"
 	}
 	spec, _ := faults.Find(faults.Kind(f.kind))
-	if allHeld := !clustered(s.Target) || several(cause.target); allHeld && (len(spec.Roles) == 1 || isBroker(f.target) && (spec.Kind == faults.PowerLoss || spec.Kind == faults.Refuse)) { // this kind of fault can only target brokers, and none is free
+	if allHeld := !clustered(s.Target) || several(cause.target); allHeld && (len(spec.Roles) == 1 || isBroker(f.target) && (spec.CutsPower || spec.Kind == faults.Refuse)) { // this kind of fault can only target brokers, and none is free
 		return advice
 	}
 	return "choose another target, or " + advice

@@ -28,7 +28,7 @@ func (p Plan) Gaps() (gaps []gap.Gap) {
 	}
 	if p.Target.Existing() && len(p.Episodes) > 0 {
 		const reason = "Pestle's proxy cannot leave a connection half open, so a broker that never notices a dead client can pass."
-		gaps = append(gaps, gap.New(gap.Partial, halfOpenConnections, reason).WithSwitch("let Pestle start the brokers, as root or with --world docker"))
+		gaps = append(gaps, gap.New(gap.Partial, faults.HalfOpenConnections, reason).WithSwitch("let Pestle start the brokers, as root or with --world docker"))
 	}
 	if len(p.Omitted) > 0 {
 		gaps = append(gaps, gap.New(gap.Unsupported, "unsupported", "The plan leaves out what this world or client cannot provide: "+strings.Join(p.Omitted, ", ")+"."))

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"pestle/faults"
 	"pestle/internal/gap"
 )
 
@@ -16,8 +17,8 @@ func TestAPlanNamesWhatItsWorldCanMiss(t *testing.T) {
 		{"target: {kind: redis}", WorldProcess, "crash-at-file-operation", false},
 		{"target: {kind: redis}", WorldDocker, "crash-at-file-operation", true},
 		{existing, WorldProcess, "crash-at-file-operation", true},
-		{"target: {kind: redis}", WorldProcess, halfOpenConnections, false},
-		{existing, WorldProcess, halfOpenConnections, true},
+		{"target: {kind: redis}", WorldProcess, faults.HalfOpenConnections, false},
+		{existing, WorldProcess, faults.HalfOpenConnections, true},
 	} {
 		gaps := hazardPlan(t, c.text, c.world, true).Gaps()
 		if slices.ContainsFunc(gaps, func(g gap.Gap) bool { return g.Name == c.name }) != c.named {

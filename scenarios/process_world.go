@@ -130,7 +130,7 @@ func (s Scenario) omitsLine(f faultLine) bool {
 	if world := s.selectedWorld(); s.leavesOutIn(world, f) {
 		return true
 	}
-	return s.adapted() && faultRunsIn(WorldProcess, s.Target, faults.Kind(f.kind)) != nil
+	return s.adapted() && s.obstacleTo(f, WorldProcess, ofWorld) != nil
 }
 
 // leavesOutIn reports whether a line is one that need not run, and cannot in a world.

@@ -3,8 +3,6 @@ package scenarios
 import (
 	"strings"
 	"testing"
-
-	"pestle/checker"
 )
 
 func TestWhichPlansReadTheReplicas(t *testing.T) {
@@ -45,7 +43,7 @@ func TestWhichPlansReadTheReplicas(t *testing.T) {
 		if plan.Phases.ReadReplicas != c.reads {
 			t.Errorf("%s: the plan reads the replicas: %t", name, plan.Phases.ReadReplicas)
 		}
-		if limit := plan.HazardScope(WorldProcess).Limits[checker.HazardReplicaRead]; !strings.Contains(limit, c.limit) || (limit == "") != (c.limit == "") {
+		if limit := plan.HazardScope(WorldProcess).Limits["replica-read"]; !strings.Contains(limit, c.limit) || (limit == "") != (c.limit == "") {
 			t.Errorf("%s: the limit is %q, want %q", name, limit, c.limit)
 		}
 	}

@@ -55,7 +55,7 @@ func TestEverySeedOfAProjectRedeploysAllBrokersAndEverySecondAlsoOneAtATime(t *t
 			t.Fatal(err)
 		}
 		want := map[uint64]string{1: "[3]", 0: "[1 1 1 3]"}[seed%2]
-		if got := fmt.Sprint(redeploySteps(p)); got != want || !p.HazardScope(WorldDocker).Redeployable {
+		if got := fmt.Sprint(redeploySteps(p)); got != want || !p.HazardScope(WorldDocker).Project {
 			t.Errorf("seed %d redeploys %s brokers, want %s", seed, got, want)
 		}
 		first := func(blow faults.Kind) int {
@@ -70,7 +70,7 @@ func TestEverySeedOfAProjectRedeploysAllBrokersAndEverySecondAlsoOneAtATime(t *t
 func TestOnlyAProjectIsRedeployed(t *testing.T) {
 	for _, settings := range [][]string{{"target.kind=nats"}, {"target.kind=nats", "target.image=nats"}} {
 		p := plansOf(t, "hazards", WorldDocker, 2, 1, settings...)[0]
-		if redeploySteps(p) != nil || p.HazardScope(WorldDocker).Redeployable {
+		if redeploySteps(p) != nil || p.HazardScope(WorldDocker).Project {
 			t.Errorf("%v: the plan has a redeploy, or its hazard", settings)
 		}
 		for _, key := range []string{"faults=[{kind: redeploy, target: broker, for: 1s}]", "episodes=[{blow: redeploy}]"} {

@@ -11,26 +11,12 @@ import (
 	"pestle/faults"
 )
 
-// commandsFor returns the names of the commands that inject and heal a fault on an external
-// broker.
-func commandsFor(k faults.Kind) []string {
-	switch k {
-	case faults.Kill:
-		return []string{"kill", "start"}
-	case faults.Stop:
-		return []string{"stop", "start"}
-	case faults.Pause:
-		return []string{"pause", "resume"}
-	}
-	return nil
-}
-
 // missingCommands returns the scenario keys of the commands that an external broker needs
 // for fault kind k but does not have.
 func missingCommands(t Target, broker int, k faults.Kind) (keys []string) {
 	n := t.Running[broker-1]
 	has := map[string][]string{"start": n.Start, "kill": n.Kill, "stop": n.Stop, "pause": n.Pause, "resume": n.Resume}
-	for _, name := range commandsFor(k) {
+	for _, name := range k.Spec().Commands {
 		if len(has[name]) == 0 && n.Service == "" {
 			keys = append(keys, "target.running."+strconv.Itoa(broker-1)+"."+name)
 		}
@@ -38,63 +24,19 @@ func missingCommands(t Target, broker int, k faults.Kind) (keys []string) {
 	return keys
 }
 
-// externalRefusal returns a clause that explains why f cannot be injected into an external
-// cluster, or "" if it can. Pestle controls only its own clients, the proxy in front of the
-// brokers, and the commands in the scenario.
-func externalRefusal(t Target, f faults.Fault) string {
-	if !t.Existing() {
-		return ""
-	}
-	role, _ := faults.TargetRole(f.Target)
-	peer, _ := faults.TargetRole(f.Peer)
-	form, _ := faults.FindShape(f.Shape)
-	spec, _ := faults.Find(f.Kind)
-	switch {
-	case form.Brokers, role == faults.Broker && peer == faults.Broker:
-		return "which affects traffic between brokers, and with target.running that traffic does not pass through Pestle's proxy"
-	case role != faults.Broker || spec.ByProxy() || faults.IsAdmin(f.Kind) || f.Kind == faults.Command:
-		return ""
-	case commandsFor(f.Kind) == nil || f.Count > 0:
-		return "which Pestle cannot inject into the brokers of target.running"
-	}
-	var missing []string
-	for broker := range t.Running {
-		if faults.IsSelector(f.Target) || f.Target == BrokerName(broker+1) {
-			missing = append(missing, missingCommands(t, broker+1, f.Kind)...)
-		}
-	}
-	if len(missing) == 0 {
-		return ""
-	}
-	return "which requires " + strings.Join(missing, " and ") + "; write each command as a list of the program and its arguments"
-}
-
 // checkExternal rejects a scenario's fault that cannot be injected into an external
 // cluster. An optional fault that only lacks a user-supplied command, such as kill, is
 // skipped with a warning instead.
 func (s Scenario) checkExternal(f faultLine) error {
-	why := s.externalLineRefusal(f)
-	if why == "" || f.chance == 0 || s.leavesOutFilePoint(WorldProcess, f) || s.isOptional(f) && s.withEveryCommand().externalLineRefusal(f) == "" {
+	o := s.externalObstacle(f)
+	if o == nil || f.chance == 0 || s.leavesOutFilePoint(WorldProcess, f) || s.isOptional(f) && o.cause == ofCommands {
 		return nil
 	}
-	return s.contradiction(f.path+".kind", "is %s, %s", f.kind, why)
+	return s.contradiction(f.path+".kind", "is not supported: %s", o)
 }
 
-// withEveryCommand returns the scenario as if the user had supplied every control command
-// (start, kill and so on) for each external broker.
-func (s Scenario) withEveryCommand() Scenario {
-	some := []string{"command"}
-	s.Target.Running = slices.Clone(s.Target.Running)
-	for i := range s.Target.Running {
-		n := &s.Target.Running[i]
-		n.Start, n.Kill, n.Stop, n.Pause, n.Resume = some, some, some, some, some
-	}
-	return s
-}
-
-// externalLineRefusal returns why an entry of the scenario's faults list cannot run on an
-// external cluster, or "" if it can.
-func (s Scenario) externalLineRefusal(f faultLine) string {
+// externalObstacle returns what keeps an entry of the scenario's faults list from an external cluster, or nil.
+func (s Scenario) externalObstacle(f faultLine) *obstacle {
 	count := slices.ContainsFunc(f.params, func(p parameter) bool { return p.name == "count" })
 	for _, target := range s.candidates(f.target) {
 		one := faults.Fault{Kind: faults.Kind(f.kind), Target: target, Shape: faults.Shape(f.shape)}
@@ -104,11 +46,11 @@ func (s Scenario) externalLineRefusal(f faultLine) string {
 		if peers := s.candidates(f.peer); len(peers) > 0 {
 			one.Peer = peers[0]
 		}
-		if why := externalRefusal(s.Target, one); why != "" {
-			return why
+		if o := s.siteIn(WorldProcess).obstacleTo(one, ofExistingCluster|ofCommands); o != nil {
+			return o
 		}
 	}
-	return ""
+	return nil
 }
 
 // writeRunning prints each external broker's address and the faults for which it has no

@@ -232,15 +232,8 @@ func (p Plan) unsupported() string {
 		}
 	}
 	for _, f := range p.Faults {
-		if why := externalRefusal(t, f); why != "" {
-			return fmt.Sprintf("fault %d is a %s, %s", f.Ref, f.Kind, why)
-		}
-		for _, need := range faultNeeds(t, f) {
-			// A fault that is only made ineffective by a target setting is allowed; see
-			// Scenario.tolerates.
-			if r, refused := t.Refuses(client, need.capability); refused && !bySetting(r) {
-				return fmt.Sprintf("the %s %s of fault %d cannot be used with %s: %s", need.key, need.value, f.Ref, r.With, r.Why)
-			}
+		if o := p.siteIn("").obstacleTo(f, ofExistingCluster|ofCommands|ofSystem); o != nil {
+			return fmt.Sprintf("fault %d: %s", f.Ref, o)
 		}
 	}
 	return p.adminRefusal()

@@ -54,10 +54,10 @@ func TestRefusals(t *testing.T) {
 		{"a selector and a setting", "target: {kind: kafka, nodes: 3, settings: {controller: apart}}\n" + killMetadata, "",
 			"s.yaml:3:31: faults.0.target is metadata-leader, which cannot be used with target.settings.controller apart"},
 		{"a chance on a running cluster", runningRedis + "faults: [{kind: disk-full, target: broker, for: 1s, chance: 1%}]", "",
-			"s.yaml:3:17: faults.0.kind is disk-full, which Pestle cannot inject into the brokers of target.running"},
+			"s.yaml:3:17: faults.0.kind is not supported: Pestle cannot inject this disk-full fault into the brokers of target.running"},
 		{"no world for a running cluster", runningRedis + "faults: [{kind: loss, target: producer, for: 1s, rate: 5%}]", "", "faults.0 is not supported: the proxy"},
 		{"a foreign disk in containers", "target: {kind: redis}\nworlds: [docker]\nfaults: [{kind: power-loss, target: broker, for: 1s}]", "",
-			"faults.0 is not supported: --world docker needs a container with CAP_SYS_ADMIN to cut the power of redis; to permit that, add power-loss to compose.allow"},
+			"faults.0 is not supported: a power-loss fault needs a container with CAP_SYS_ADMIN, which attaches a loop device on the engine's machine; to permit that, add power-loss to compose.allow"},
 		{"no world for two faults", "target: {kind: redis}\nfaults: [{kind: power-loss, target: broker, for: 1s}, {kind: out-of-memory, target: broker, for: 1s}]", "", "no other value of --world can run the scenario"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -102,7 +102,7 @@ func TestBacklogOnARunningBroker(t *testing.T) {
 func TestUnsupportedPlanIsReadButNotRun(t *testing.T) {
 	good := expand(t, mustParse(t, "target: {kind: nats, nodes: 3}\nfaults: [{kind: kill, target: broker-1, for: 1s}]"), 1)
 	for want, change := range map[string]func(*Plan){
-		"the first drain of fault 1 cannot be used with nats": func(p *Plan) {
+		"fault 1: the first drain cannot be used with nats": func(p *Plan) {
 			p.Faults[0].Kind, p.Faults[0].First, p.Faults[0].Away = faults.RollingRestart, faults.FirstDrain, 0
 		},
 		"hang_up_permille of consumer-ordered-1 cannot be used with nats": func(p *Plan) { p.Workload.Consumers[0].HangUpPermille = 10 },
@@ -211,10 +211,10 @@ func TestNotes(t *testing.T) {
 	for _, c := range []struct{ name, lines, setting, want string }{
 		{"default faults", "about: x", "about=x", `scenario s has no faults key, so it uses "faults: hazards". For no faults, write "faults: []".`},
 		{"default faults without consumers", "workload: {consume: after-chaos}", "about=x", "it uses the default faults:\n  pause a broker, up to 5 times, for 1200ms..1500ms\n"},
-		{"default faults without commands", runningRedis, "about=x", "every plan leaves a fault out: the scenario has a kill fault, which requires target.running.0.kill"},
+		{"default faults without commands", runningRedis, "about=x", "every plan leaves a fault out: a kill fault requires target.running.0.kill"},
 		{"no faults", "faults: []", "about=x", ""},
 		{"no faults by --set", "about: x", "faults=[]", ""},
-		{"a missing command", runningRedis + "faults: [{kind: kill, target: broker, for: 1s, chance: 50%}]", "about=x", "faults.0 is left out of every plan: the scenario has a kill fault, which requires target.running.0.kill"},
+		{"a missing command", runningRedis + "faults: [{kind: kill, target: broker, for: 1s, chance: 50%}]", "about=x", "faults.0 is left out of every plan: a kill fault requires target.running.0.kill"},
 		{"a drawn setting", kafka, "about=x", ""},
 		{"a pinned setting", kafka, "target.settings.controller=apart", "s.yaml:3:31: faults.0.target is metadata-leader, so this fault has no effect in runs with target.settings.controller apart"},
 		{"a point of another broker", "target: {kind: nsq}\nfaults: [{kind: kill, target: broker, for: 1s, after: {point: ack}}]", "about=x", "with nsq the kill fault starts at a random time instead"},

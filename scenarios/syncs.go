@@ -13,11 +13,11 @@ import (
 // cutsPowerOfFUSE reports whether a broker may lose power while its files are on a FUSE disk.
 func (p Plan) cutsPowerOfFUSE() bool {
 	needsFUSE := func(f faults.Fault) bool {
-		spec, _ := faults.Find(f.Kind)
-		isOutsideFUSE := f.FailsCall() || f.Kind == faults.Wipe || f.Kind == faults.FileDamage
-		return f.Model != "" || failsDisk(spec) && !isOutsideFUSE
+		spec := f.Kind.Spec()
+		isOutsideFUSE := f.FailsCall() || spec.Ends
+		return f.Model != "" || spec.ImpairsDisk() && !isOutsideFUSE
 	}
-	cutsPower := func(f faults.Fault) bool { return f.Kind == faults.PowerLoss }
+	cutsPower := func(f faults.Fault) bool { return f.Kind.Spec().CutsPower }
 	return slices.ContainsFunc(p.Faults, cutsPower) && slices.ContainsFunc(p.Faults, needsFUSE)
 }
 

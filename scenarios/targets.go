@@ -177,7 +177,7 @@ func (s Scenario) checkFaultTargets(f faultLine, spec faults.Spec) error {
 	for _, target := range s.candidates(f.target) {
 		if role, _ := faults.TargetRole(target); !slices.Contains(spec.Roles, role) {
 			return s.contradiction(path, "is %s, but a %s fault does not apply to a %s", f.target, f.kind, role)
-		} else if spec.Kind == faults.PowerLoss && !canLosePower(role, s.compose != nil) {
+		} else if spec.CutsPower && !canLosePower(role, s.compose != nil) {
 			return s.contradiction(path, "is %s, but %s", f.target, whoLosesPower)
 		}
 	}

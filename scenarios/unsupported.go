@@ -74,15 +74,15 @@ func (s Scenario) leavesOutUnsupported(world string, f faultLine) bool {
 
 // cannotInject reports whether a line's kind of fault cannot hit the target in a world.
 func (s Scenario) cannotInject(world string, f faultLine) bool {
-	kind := faults.Kind(f.kind)
-	hasFallback := kind == faults.PowerLoss // a kill takes its place
-	return faultRunsIn(world, s.Target, kind) != nil || !hasFallback && s.storageFailsIn(world, kind) != nil
+	if isPowerLoss(f) { // a kill takes the place of one that is not permitted
+		return s.obstacleTo(f, world, ofWorld) != nil
+	}
+	return s.obstacleTo(f, world, ofWorld|ofService|ofPermission) != nil
 }
 
 // adviceFor says how the selected world could get a kind of fault that it cannot inject.
 func (s Scenario) adviceFor(kind faults.Kind) string {
-	world := s.selectedWorld()
-	if faultRunsIn(world, s.Target, kind) == nil && serviceKeepsDisks(world, s.Target, s.most, kind) == nil {
+	if s.siteIn(s.selectedWorld()).obstacleTo(faults.Fault{Kind: kind}, ofWorld|ofService) == nil {
 		return allowPowerLoss
 	}
 	return elsewhere

@@ -141,7 +141,7 @@ func TestWhatTheUserAsksForIsRefused(t *testing.T) {
 		"faults.1.for=1s":         "add power-loss to compose.allow",
 		"groups=corruption":       "cannot get the faults of the group corruption",
 		"target.version=2.10.0":   "cannot be used with target.image",
-		"unsupported=refuse":      "add power-loss to compose.allow",
+		"unsupported=refuse":      "the feature needs an installed release",
 	} {
 		if _, err := Load("targets/nats", []string{"target.image=ours", setting}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("--set %s gives %v, want %q", setting, err, want)

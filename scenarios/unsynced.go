@@ -11,7 +11,7 @@ import (
 // This file adapts a scenario to a release that cannot sync its writes. Every power loss
 // would lose messages there, and hide whatever else the run finds.
 
-func isPowerLoss(f faultLine) bool { return faults.Kind(f.kind) == faults.PowerLoss }
+func isPowerLoss(f faultLine) bool { return faults.Kind(f.kind).Spec().CutsPower }
 
 // withKillsForPowerLosses returns the scenario with kills in place of power losses, if its
 // settings ask for that on this release.

@@ -3,6 +3,7 @@
 package scenarios
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -115,7 +116,7 @@ func (p Plan) checkFault(f faults.Fault) error {
 	spec, _ := faults.Find(f.Kind)
 	role, _ := faults.TargetRole(f.Target)
 	switch {
-	case f.Kind == faults.PowerLoss && !canLosePower(role, p.Compose != nil):
+	case f.Kind.Spec().CutsPower && !canLosePower(role, p.Compose != nil):
 		return fmt.Errorf("the target is %s, but %s", f.Target, whoLosesPower)
 	case spec.Cluster && brokers == 1:
 		return fmt.Errorf("a %s fault needs a target with several brokers", f.Kind)
@@ -124,8 +125,8 @@ func (p Plan) checkFault(f faults.Fault) error {
 	case f.Away > brokers:
 		return fmt.Errorf("the limit on unavailable brokers (key \"away\") is %d, but the number of brokers is %d", f.Away, brokers)
 	}
-	if why := externalRefusal(p.Target, f); why != "" {
-		return fmt.Errorf("a %s, %s", f.Kind, why)
+	if o := p.siteIn("").obstacleTo(f, ofExistingCluster|ofCommands); o != nil {
+		return errors.New(o.String())
 	}
 	return p.checkSide(f)
 }

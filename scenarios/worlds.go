@@ -3,7 +3,6 @@
 package scenarios
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -29,11 +28,8 @@ func (p Plan) RunsIn(world string) error {
 		if f.AtFilePoint() && filePointsRunIn(world, p.Target) != nil {
 			return fmt.Errorf("fault %d of the plan: %w", f.Ref, filePointsRunIn(world, p.Target))
 		}
-		if err := faultRunsIn(world, p.Target, f.Kind); err != nil {
-			return fmt.Errorf("fault %d of the plan: %w", f.Ref, err)
-		}
-		if err := cmp.Or(serviceKeepsDisks(world, p.Target, p.Workload, f.Kind), storageFailsIn(world, p.Target, p.permitsHolder(), f.Kind)); err != nil {
-			return fmt.Errorf("fault %d of the plan: %w", f.Ref, err)
+		if o := p.siteIn(world).obstacleTo(f, ofWorld|ofService|ofPermission); o != nil {
+			return fmt.Errorf("fault %d of the plan: %s", f.Ref, o)
 		}
 	}
 	if _, err := targetRunsIn(world, p.Target, p.Network != nil); err != nil {
@@ -70,8 +66,9 @@ func (s Scenario) RunsIn(world string) error {
 		return s.contradiction(path, "is not supported: %v", err)
 	}
 	for _, f := range s.linesIn(world) {
-		if err := s.storageFailsIn(world, faults.Kind(f.kind)); err != nil && f.chance > 0 && !f.canFallBack() {
-			return s.contradiction(f.path, "is not supported: %v", err)
+		o := s.obstacleTo(f, world, ofService|ofPermission)
+		if o != nil && f.chance > 0 && !f.canFallBack() {
+			return s.contradiction(f.path, "is not supported: %s", o)
 		}
 	}
 	return nil
@@ -166,8 +163,8 @@ func (s Scenario) checkWorld(world string) (path string, err error) {
 		if err := filePointsRunIn(world, s.Target); err != nil && f.atFilePoint() {
 			return f.path + ".after.point", err
 		}
-		if err := faultRunsIn(world, s.Target, faults.Kind(f.kind)); err != nil && !adapts {
-			return f.path, err
+		if o := s.obstacleTo(f, world, ofWorld); o != nil && !adapts {
+			return f.path, errors.New(o.String())
 		}
 	}
 	return "", nil
@@ -178,7 +175,7 @@ func (s Scenario) checkWorld(world string) (path string, err error) {
 // wraps another is listed only if the file names it; see worlds.Inner.
 func (s Scenario) withWorlds() Scenario {
 	order := slices.DeleteFunc(worlds.Names(), func(world string) bool { return worlds.Inner(world) != world })
-	needsRoot := func(f faultLine) bool { return !faults.BySignal(faults.Kind(f.kind)) && !f.sample().FailsCall() }
+	needsRoot := func(f faultLine) bool { return faults.Kind(f.kind).Spec().NeedsRoot() && !f.sample().FailsCall() }
 	asksForEpisodes := s.hasEpisodes() && (!s.isDefault("faults") || s.hasKey(episodesKey))
 	if !slices.ContainsFunc(s.faults, needsRoot) && !asksForEpisodes {
 		order = append([]string{WorldProcess}, slices.DeleteFunc(order, func(world string) bool { return world == WorldProcess })...)
@@ -210,55 +207,6 @@ func neighboursRunIn(world string, t Target) error {
 		return fmt.Errorf("neighbours (background clients) require Pestle's own broker, started by the run")
 	}
 	return nil
-}
-
-func faultRunsIn(world string, t Target, kind faults.Kind) error {
-	spec, _ := faults.Find(kind) // the kind was validated earlier
-	switch {
-	case kind == faults.Redeploy && !hasOwnersContainers(t):
-		return errors.New("a redeploy fault " + needsProject)
-	case t.InProject():
-		return projectFaultRunsIn(spec)
-	case !spec.In(world):
-		return fmt.Errorf("--world %s cannot inject a %s fault", world, kind)
-	case len(t.Running) > 0 && spec.Class == faults.OfNetwork && !spec.ByProxy():
-		return fmt.Errorf("the proxy for target.running works on connections, not packets, so it cannot inject a %s fault", kind)
-	}
-	return nil
-}
-
-// storageFailsIn returns an error if the given world cannot inject this disk fault into the
-// target. A scenario may list such a world among others; it is then dropped from
-// Scenario.Worlds. permitted says whether compose.allow has power-loss.
-func storageFailsIn(world string, t Target, permitted bool, kind faults.Kind) error {
-	spec, _ := faults.Find(kind) // the kind was validated earlier
-	switch {
-	case permitted:
-	case kind == faults.PowerLoss && isInstalledInContainers(world, t):
-		return fmt.Errorf("--world %s needs a container with CAP_SYS_ADMIN to cut the power of %s; to permit that, %s, or use --world process", world, t.Kind, allowPowerLoss)
-	case failsDisk(spec) && hasHeldDisks(world, t):
-		return fmt.Errorf("--world %s needs a container with CAP_SYS_ADMIN to inject a %s fault into %s; to permit that, %s", world, kind, t.Kind, allowPowerLoss)
-	}
-	return nil
-}
-
-// storageFailsIn is the function of that name for the scenario's target and permission.
-func (s Scenario) storageFailsIn(world string, kind faults.Kind) error {
-	return cmp.Or(serviceKeepsDisks(world, s.Target, s.most, kind), storageFailsIn(world, s.Target, s.permitsHolder(), kind))
-}
-
-// serviceKeepsDisks returns an error for a disk fault or a redeploy in containers that test a service.
-func serviceKeepsDisks(world string, t Target, w Workload, kind faults.Kind) error {
-	spec, _ := faults.Find(kind)
-	if (failsDisk(spec) || kind == faults.Redeploy) && hasHeldDisks(world, t) && !testsBroker(t, w) {
-		return fmt.Errorf("--world %s injects a %s fault only in the test of a broker; remove the fault or the key application", world, kind)
-	}
-	return nil
-}
-
-// failsDisk reports whether a kind of fault fails or corrupts the operations of a broker's disk.
-func failsDisk(spec faults.Spec) bool {
-	return (spec.Class == faults.OfDisk || spec.Class == faults.OfMedia) && !faults.BySignal(spec.Kind)
 }
 
 // hasHeldDisks reports whether the brokers run in containers, and need a privileged one to hold their disks.

@@ -101,7 +101,7 @@ func TestEveryKindInACluster(t *testing.T) {
 				if spec.Kind == faults.RollingRestart || spec.Kind == faults.Add {
 					p.Faults = p.Faults[:1]
 				}
-				if checker.IsCrash(string(spec.Kind)) { // deferred messages are the backlog that a crash must meet
+				if spec.Crashes() { // deferred messages are the backlog that a crash must meet
 					producer := &p.Workload.Producers[0]
 					producer.DeferPermille = 300
 					producer.DeferMin, producer.DeferMax = second, 2*second

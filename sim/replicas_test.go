@@ -20,7 +20,7 @@ func TestEachReplicaHasTheBacklog(t *testing.T) {
 		t.Fatal(err)
 	}
 	requireNoViolations(t, verdict)
-	read := verdict.Hazards[slices.IndexFunc(verdict.Hazards, func(h checker.Hazard) bool { return h.Name == checker.HazardReplicaRead })]
+	read := verdict.Hazards[slices.IndexFunc(verdict.Hazards, func(h checker.Hazard) bool { return h.Name == "replica-read" })]
 	// The run adds a channel that keeps the messages from the time of the kill.
 	if want := int64(3 * (len(p.Workload.Channels()) + 1)); read.Count != want {
 		t.Errorf("got %+v, want %d replicas read", read, want)

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"pestle/checker"
+	"pestle/hazards"
 	"pestle/scenarios"
 )
 
@@ -13,9 +14,8 @@ func (s Source) permissionNote(plan scenarios.Plan) string {
 	scope := plan.HazardScope(s.World)
 	var leftOut []string
 	arguments := ""
-	for _, h := range checker.Hazards() {
-		applies := h.Name != checker.HazardClusterPowerLoss || scope.Nodes > 1
-		if lack := scope.Lacks[h.Name]; lack.Needs == checker.NeedsPermission && applies {
+	for _, h := range hazards.All() {
+		if lack := scope.Lacks[h.Name]; lack.Needs == checker.NeedsPermission && scope.Applies(h, scope.Nodes) {
 			leftOut, arguments = append(leftOut, h.Name), lack.Switch
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"pestle/campaign/result"
 	"pestle/checker"
+	"pestle/hazards"
 	"pestle/internal/form"
 	"pestle/reports"
 	"pestle/reports/subject"
@@ -16,7 +17,7 @@ import (
 
 func acceptKey() form.Key {
 	choices := []string{changedSubject, report.StepFaults, report.StandardBudget, check.GapLongWaits, check.GapRepeatsHidden, check.GapUnproven}
-	for _, entry := range checker.Hazards() {
+	for _, entry := range hazards.All() {
 		choices = append(choices, entry.Name)
 	}
 	return form.Key{

@@ -33,7 +33,7 @@ type truth struct {
 
 var (
 	drawnProperties = []string{checker.NoDataLoss, checker.MessageOrdering, checker.ConsumerProgress}
-	drawnHazards    = []string{checker.HazardNodeCrash, checker.HazardPartition, checker.HazardLeaseExpiry, checker.HazardReadError}
+	drawnHazards    = []string{"node-crash", "partition", "lease-expiry", "read-error"}
 )
 
 func drawTruth(random *rand.Rand) truth {

@@ -10,6 +10,7 @@ import (
 	"pestle/campaign/result"
 	"pestle/checker"
 	"pestle/faults"
+	"pestle/hazards"
 	"pestle/internal/form"
 	"pestle/internal/format"
 	"pestle/internal/gap"
@@ -28,7 +29,7 @@ const wholeSweep = "whole-sweep"
 
 func hazardsKey() form.Key {
 	choices := []string{allHazards, wholeSweep}
-	for _, entry := range checker.Hazards() {
+	for _, entry := range hazards.All() {
 		choices = append(choices, entry.Name)
 	}
 	return form.Key{

@@ -17,13 +17,13 @@ func withHazards(list ...checker.Hazard) func(*result.Record) {
 }
 
 var (
-	crashTested     = checker.Hazard{Name: checker.HazardNodeCrash, Tested: true, Count: 1}
-	crashUntested   = checker.Hazard{Name: checker.HazardNodeCrash}
-	leaseTested     = checker.Hazard{Name: checker.HazardLeaseExpiry, Tested: true, Count: 1}
-	leaseUntested   = checker.Hazard{Name: checker.HazardLeaseExpiry}
-	stopTested      = checker.Hazard{Name: checker.HazardGracefulStop, Tested: true, Count: 1}
-	syncUnpermitted = checker.Hazard{Name: checker.HazardSyncError, Needs: checker.NeedsPermission, Switch: "--set compose.allow=power-loss"}
-	powerLimited    = checker.Hazard{Name: checker.HazardPowerLoss, Limit: "This world has no disks."}
+	crashTested     = checker.Hazard{Name: "node-crash", Tested: true, Count: 1}
+	crashUntested   = checker.Hazard{Name: "node-crash"}
+	leaseTested     = checker.Hazard{Name: "lease-expiry", Tested: true, Count: 1}
+	leaseUntested   = checker.Hazard{Name: "lease-expiry"}
+	stopTested      = checker.Hazard{Name: "graceful-stop", Tested: true, Count: 1}
+	syncUnpermitted = checker.Hazard{Name: "sync-error", Needs: checker.NeedsPermission, Switch: "--set compose.allow=power-loss"}
+	powerLimited    = checker.Hazard{Name: "power-loss", Limit: "This world has no disks."}
 )
 
 func TestAPolicyRequiresHazards(t *testing.T) {
@@ -84,7 +84,7 @@ func TestAHazardWithoutItsCommandsDoesNotAskForMoreSeeds(t *testing.T) {
 		"":                     "--seeds 4 --out night-commands",
 		"--set faults=hazards": "--seeds 4 --set faults=hazards --set 'claims=[]' --out night-commands",
 	} {
-		stop := checker.Hazard{Name: checker.HazardGracefulStop, Needs: checker.NeedsCommands, Keys: "target.running.0.stop", Switch: arguments}
+		stop := checker.Hazard{Name: "graceful-stop", Needs: checker.NeedsCommands, Keys: "target.running.0.stop", Switch: arguments}
 		r := decided(t, targetWith("seeds: 4"), today, campaignOf(runs(4, reports.Passed, withHazards(crashTested, stop)))).Results[0]
 		want = "add target.running.0.stop to the scenario, then run: pestle campaign swarm --world sim " + want
 		if r.Next != want || r.Accept != "accept: [graceful-stop]" || strings.Contains(r.Text, "more seeds") {
@@ -126,7 +126,7 @@ func TestEveryFormatHasTheHazards(t *testing.T) {
 		if err := write(&out, d); err != nil {
 			t.Fatal(err)
 		}
-		for _, hazard := range []string{checker.HazardNodeCrash, checker.HazardLeaseExpiry} {
+		for _, hazard := range []string{"node-crash", "lease-expiry"} {
 			if !strings.Contains(out.String(), hazard) {
 				t.Errorf("%s lacks %s:\n%s", name, hazard, &out)
 			}

@@ -81,13 +81,13 @@ func TestEveryFormatExplainsAFindingAndTheDecisionStaysTheSame(t *testing.T) {
 	decide := func(x *reports.Explanation) Decision {
 		return decideOn(t, "", natsCampaign(1, func(_ *subject.Subject, r []result.Record) {
 			r[0].Outcome = reports.Failed
-			r[0].Hazards = []checker.Hazard{{Name: checker.HazardPowerLoss, Tested: true}}
+			r[0].Hazards = []checker.Hazard{{Name: "power-loss", Tested: true}}
 			r[0].Violations = []result.Violation{{Property: checker.NoDataLoss, Code: "acked-message-lost", Explanation: x}}
 		}))
 	}
 	d := decide(&reports.Explanation{
 		Headline: "NATS loses messages", Hints: []string{"Sync always"}, Suspects: []reports.NamedSuspect{{Text: "episode 7"}},
-		HazardFailures: reports.HazardFailures{Failed: []string{checker.HazardPowerLoss}},
+		HazardFailures: reports.HazardFailures{Failed: []string{"power-loss"}},
 	})
 	if plain := decide(nil); d.Status != plain.Status {
 		t.Errorf("the status is %q, and without the explanation %q", d.Status, plain.Status)

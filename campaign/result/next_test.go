@@ -17,11 +17,11 @@ func explained(t *testing.T, world string, suspect reports.Suspect) string {
 	x := &reports.Explanation{
 		Headline: "Redis does not start after a power loss.", Hints: []string{"Sync more often."},
 		Suspects:       []reports.NamedSuspect{{Suspect: suspect, Text: "the second blow"}},
-		HazardFailures: reports.HazardFailures{Failed: []string{checker.HazardPowerLoss}},
+		HazardFailures: reports.HazardFailures{Failed: []string{"power-loss"}},
 	}
 	r := Record{
 		Scenario: a.Scenarios[0].Name, Seed: a.From, Outcome: reports.Failed, Judged: true, Dir: "runs/a",
-		Hazards:    []checker.Hazard{{Name: checker.HazardPowerLoss, Tested: true}},
+		Hazards:    []checker.Hazard{{Name: "power-loss", Tested: true}},
 		Violations: []Violation{{Property: checker.ComesBack, Code: "broker-exited", Detail: "it exited; its log ends: loading | bad file", Explanation: x}},
 	}
 	var b strings.Builder

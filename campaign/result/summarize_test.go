@@ -328,7 +328,7 @@ func TestTheSummaryExplainsItsGapsAndKnownBugs(t *testing.T) {
 	}
 	r := failing([]string{loss})[0]
 	r.Violations[0].Bug = "nats-7549"
-	r.Hazards = []checker.Hazard{{Name: checker.HazardPowerLoss, Limit: "It needs root."}, {Name: checker.HazardSyncError, Limit: "It needs root."}}
+	r.Hazards = []checker.Hazard{{Name: "power-loss", Limit: "It needs root."}, {Name: "sync-error", Limit: "It needs root."}}
 	text := summaryOf(t, a, r)
 	for _, want := range []string{
 		"in the image valkey/valkey:8", "not tested: No write was torn (power-loss-model)", "power-loss, sync-error: It needs root.",

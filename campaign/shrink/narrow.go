@@ -193,7 +193,7 @@ func episodeEdits() []episodeEdit {
 }
 
 func dropImpairment(e *scenarios.Episode) {
-	if e.Impairment == "" || e.Blow == scenarios.NoBlow {
+	if e.Impairment == "" || e.Blow == faults.None {
 		return
 	}
 	e.Impairment, e.Details.Error, e.Details.AllFiles, e.Details.Long = "", "", false, false
@@ -207,7 +207,7 @@ func dropSecondBlow(e *scenarios.Episode) {
 		return
 	}
 	e.Moment, e.Details.Again = "", "" // with an impairment, the default moment applies
-	if e.Blow != faults.PowerLoss {
+	if !e.Blow.Spec().CutsPower {
 		e.Details.Model = ""
 	}
 }
@@ -222,7 +222,7 @@ func dropTears(e *scenarios.Episode) {
 // publishUntilPowerLoss makes a power loss follow a burst of acks. With fewer acks, a broker's periodic sync
 // can fall between the last one and the blow, and the run passes by chance.
 func publishUntilPowerLoss(e *scenarios.Episode) {
-	if e.Blow == faults.PowerLoss && e.Queue != faults.Large {
+	if e.Blow.Spec().CutsPower && e.Queue != faults.Large {
 		e.Queue = faults.Publishing
 	}
 }

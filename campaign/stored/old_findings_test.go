@@ -26,10 +26,15 @@ func TestALossThatWasOnlyAlsoSeenBecomesTheFirstFinding(t *testing.T) {
 
 func TestAnOldLimitStaysOnlyIfNoScenarioCanLiftIt(t *testing.T) {
 	got := upgradeHazards([]checker.Hazard{
-		{Name: checker.HazardPowerLoss, Limit: "Its faults need root."},
-		{Name: checker.HazardPartition, Limit: "Pestle cannot cut the brokers off from each other."},
+		{Name: "power-loss", Limit: "Its faults need root."},
+		{Name: "partition", Limit: "Pestle cannot cut the brokers off from each other."},
 	})
-	if got[0].Limit != "" || got[0].Needs != checker.NeedsRoot || got[1].Limit == "" || got[len(got)-1].Name != checker.HazardReadError {
+	byName := map[string]checker.Hazard{}
+	for _, h := range got {
+		byName[h.Name] = h
+	}
+	power := byName["power-loss"]
+	if power.Limit != "" || power.Needs != checker.NeedsRoot || byName["partition"].Limit == "" || byName["read-error"].Needs != checker.NeedsEpisodes {
 		t.Errorf("got %+v", got)
 	}
 }

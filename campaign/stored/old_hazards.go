@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"pestle/checker"
+	"pestle/hazards"
 )
 
 // upgradeHazards returns the hazards of a run or a scenario as this release would list them. Earlier ones
@@ -20,17 +21,14 @@ func upgradeHazards(list []checker.Hazard) []checker.Hazard {
 			list[i].Limit, list[i].Needs = "", need
 		}
 	}
-	for _, name := range []string{checker.HazardGracefulStop, checker.HazardConnectionLoss, checker.HazardLargeBacklog, checker.HazardReadError} {
-		list = checker.AddHazards(list, unlessListed(list, name))
+	for _, h := range hazards.All() {
+		appliesToEveryRun := !h.Needs.Cluster && !h.Needs.Project && h.Needs.Applies == nil
+		isListed := slices.ContainsFunc(list, func(listed checker.Hazard) bool { return listed.Name == h.Name })
+		if appliesToEveryRun && !isListed {
+			list = checker.AddHazards(list, []checker.Hazard{{Name: h.Name, Needs: checker.NeedsEpisodes}})
+		}
 	}
 	return list
-}
-
-func unlessListed(list []checker.Hazard, name string) []checker.Hazard {
-	if slices.ContainsFunc(list, func(h checker.Hazard) bool { return h.Name == name }) {
-		return nil
-	}
-	return []checker.Hazard{{Name: name, Needs: checker.NeedsEpisodes}}
 }
 
 // needInLimit returns the need that release 0.9.0 or an earlier one recorded as a limit, or "" for a true limit.

@@ -93,7 +93,7 @@ func (c *Clock) State() State {
 
 // Does reports whether a Clock can inject faults of kind k.
 func Does(k faults.Kind) bool {
-	return k == faults.ClockJump || k == faults.ClockDrift || k == faults.ClockFreeze
+	return k.Spec().Class == faults.OfClock
 }
 
 // ErrUnderWay means that another fault of the same kind is active and must be healed first.

@@ -143,7 +143,7 @@ type Outcome struct {
 	// Setup holds the settings that were in force, or is nil if none were read.
 	Setup *target.Setup
 
-	// Remedies holds what a redeploy has shown of the user's project: each setting that puts its
+	// Remedies holds what the brokers' new containers have shown of the user's project: each setting that puts its
 	// messages at risk, as sentences with a remedy.
 	Remedies []string
 

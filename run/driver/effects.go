@@ -97,11 +97,11 @@ func (l *runner) execute(e *run.Effect) {
 		switch {
 		case e.Fault.FailsCall():
 			l.healCalls(e.Fault)
-		case e.Fault.Kind == faults.Pause:
+		case e.Fault.Kind.Spec().Pauses:
 			l.signalFault(e.Fault, syscall.SIGCONT, Lifted)
 		case e.Fault.Kind == faults.Command:
 			l.healCommand(e.Fault)
-		case e.Fault.Kind == faults.Redeploy: // its target's exit has released it
+		case e.Fault.Kind.Spec().NewContainer: // its target's exit has released it
 			l.activeFaults[e.Fault.Ref] = e.Fault
 			l.Host.Lift(e.Fault)
 		default:
@@ -269,7 +269,7 @@ func (l *runner) inject(f faults.Fault) {
 	if f.AtFilePoint() {
 		l.files.holdFor(f.Ref)
 	}
-	if f.Kind == faults.Redeploy {
+	if f.Kind.Spec().NewContainer {
 		l.noteSignal(f.Target, syscall.SIGTERM)
 	}
 	if s, own := signalOf(f.Kind); own {
@@ -363,11 +363,12 @@ func (l *runner) exited(e Exit) {
 	}
 	delete(l.stopping, e.Process)
 	for ref, f := range l.activeFaults { // at most one active fault ends this process
-		if spec, _ := faults.Find(f.Kind); f.Target != e.Process || !spec.Ends {
+		spec := f.Kind.Spec()
+		if f.Target != e.Process || !spec.Ends {
 			continue
 		}
 		// A stop has had its effect even if the process crashed or hung in its shutdown.
-		if end == run.Killed || faults.IsStop(f.Kind) {
+		if end == run.Killed || spec.Graceful {
 			l.enqueue(run.Event{Kind: run.Touched, Ref: ref, Process: e.Process, At: l.history.open[ref]})
 		}
 		if f.Kind == faults.Wipe {

@@ -159,7 +159,7 @@ func (p *filePoints) stopHoldingFor(ref int) {
 // failCall injects a fault that makes the current call fail.
 func (l *runner) failCall(f faults.Fault) {
 	fault := filepoint.Error
-	if f.Kind == faults.DiskFull || f.Kind == faults.DiskWriteShort {
+	if f.Kind.Spec().Fails == faults.Writes {
 		fault = filepoint.Fault(f.Kind)
 	}
 	c := l.files.current

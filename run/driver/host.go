@@ -68,8 +68,8 @@ type Host interface {
 	//
 	// Faults that end a process (power-loss, out-of-memory) use SIGKILL and produce an
 	// Exit. Lift is not called for them: the process is restarted after Fault.For, and the
-	// host removes the fault at that restart. A redeploy stops its target gracefully, and Lift
-	// follows the Exit, to replace the container.
+	// host removes the fault at that restart. A fault with Spec.NewContainer stops its target
+	// gracefully, and Lift follows the Exit, to replace the container.
 	Impose(f faults.Fault)
 
 	// Lift heals a fault. The host reports the fault's effects so far on the Actuations

@@ -18,7 +18,7 @@ type diskSurveyor interface {
 func (l *runner) powerLossNotes() (notes []gap.Gap) {
 	undoer, _ := l.Host.(DirectoryUndoer)
 	lostItsModel := func(f faults.Fault) bool {
-		return f.Kind == faults.PowerLoss && f.Model != "" && (undoer == nil || !undoer.UndoesDirectories(f))
+		return f.Kind.Spec().CutsPower && f.Model != "" && (undoer == nil || !undoer.UndoesDirectories(f))
 	}
 	if slices.ContainsFunc(l.Plan.Faults, lostItsModel) {
 		const reason = "The power losses ran without their model, so they lost only what ext4 loses."

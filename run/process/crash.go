@@ -39,7 +39,7 @@ func (h *Host) crash(f faults.Fault) {
 // changeFiles completes f after its target has exited. It describes the changes if they are known.
 func (h *Host) changeFiles(f faults.Fault) (string, error) {
 	v, seed := h.volumeOf(f.Target), h.layout.Plan.SeedOf(f)
-	if f.Kind == faults.PowerLoss {
+	if f.Kind.Spec().CutsPower {
 		if found, _ := h.losses.Of(f.Target); found != ondisk.Messages {
 			h.losses.Add(f.Target, v.Survey())
 		}

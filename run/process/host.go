@@ -146,7 +146,7 @@ func (h *Host) Prepare(ctx context.Context, l driver.Layout) error {
 // makeVolumes creates a dedicated volume for each broker that may get a power-loss or disk
 // fault.
 func (h *Host) makeVolumes() {
-	loses := slices.ContainsFunc(h.layout.Plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss })
+	loses := slices.ContainsFunc(h.layout.Plan.Faults, func(f faults.Fault) bool { return f.Kind.Spec().CutsPower })
 	h.volumes = map[string]*inject.Volume{}
 	for _, p := range h.layout.Processes {
 		fails, posix := inject.FUSENeeds(h.layout.Plan.Faults, p.Name)
@@ -360,7 +360,7 @@ func (h *Host) LoseData(broker string) error {
 // and network faults. For external brokers, network faults go through a proxy.
 func (h *Host) Can(f faults.Fault) (why string) {
 	switch spec, _ := faults.Find(f.Kind); {
-	case len(h.external) > 0 && spec.ByProxy():
+	case len(h.external) > 0 && spec.ByProxy:
 		return ""
 	case spec.Class == faults.OfNetwork && h.networkErr != nil:
 		return "network faults need a network namespace for each process, which requires root: " + h.networkErr.Error()
@@ -370,11 +370,11 @@ func (h *Host) Can(f faults.Fault) (why string) {
 		if err := vdso.Can(); err != nil {
 			return err.Error()
 		}
-	case inject.NeedsFUSE(f) && f.Kind != faults.PowerLoss && h.diskFaultErr != nil:
+	case inject.NeedsFUSE(f) && !f.Kind.Spec().CutsPower && h.diskFaultErr != nil:
 		return "disk faults need a FUSE mount for each broker, which requires root and /dev/fuse (modprobe fuse): " + h.diskFaultErr.Error()
-	case f.Kind == faults.PowerLoss && h.powerLossErr != nil:
+	case f.Kind.Spec().CutsPower && h.powerLossErr != nil:
 		return "power-loss faults need a disk for each broker, which requires root and loop devices: " + h.powerLossErr.Error()
-	case f.Kind != faults.PowerLoss && f.Kind != faults.FileDamage && !disk.Does(f.Kind):
+	case !f.Kind.Spec().CutsPower && f.Kind != faults.FileDamage && !disk.Does(f.Kind):
 		return fmt.Sprintf("--world process does not support %s faults", f.Kind)
 	}
 	return ""
@@ -382,7 +382,7 @@ func (h *Host) Can(f faults.Fault) (why string) {
 
 // Impose implements driver.Host.
 func (h *Host) Impose(f faults.Fault) {
-	if f.Kind == faults.PowerLoss || f.Kind == faults.FileDamage {
+	if f.Kind.Spec().CutsPower || f.Kind == faults.FileDamage {
 		h.crash(f)
 		return
 	}

@@ -20,7 +20,7 @@ func PrivilegedFaults(plan scenarios.Plan) (kinds []faults.Kind) {
 		return nil // a proxy and the user's commands inject the faults
 	}
 	for _, f := range plan.Faults {
-		if (ofNetwork(f) || inject.NeedsFUSE(f) || f.Kind == faults.PowerLoss) && !slices.Contains(kinds, f.Kind) {
+		if (ofNetwork(f) || inject.NeedsFUSE(f) || f.Kind.Spec().CutsPower) && !slices.Contains(kinds, f.Kind) {
 			kinds = append(kinds, f.Kind)
 		}
 	}

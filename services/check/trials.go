@@ -149,11 +149,11 @@ func (l *trialLog) classOf(kind faults.Kind, target string) appnote.Class {
 	switch {
 	case role == faults.Producer || spec.Class == faults.OfClock || kind == faults.Command:
 		return ""
-	case kind == faults.HalfOpen || kind == faults.CutConnection:
+	case spec.Abandons:
 		return appnote.SilentPeer
 	case kind == faults.Reset || onInstance && spec.Class == faults.OfDisk:
 		return appnote.FailedCall
-	case onInstance && kind == faults.Stop:
+	case onInstance && spec.Graceful:
 		return appnote.Deployment
 	case onInstance && spec.Class == faults.OfProcess:
 		return appnote.Crash

@@ -243,6 +243,6 @@ const restartTime = int64(time.Second)
 func (s sighting) damagedOtherwise(broker string) bool {
 	return slices.ContainsFunc(s.Faults, func(f Fault) bool {
 		spec, _ := faults.Find(f.Kind)
-		return f.Target == broker && f.From <= s.At && (spec.Class == faults.OfMedia || f.Kind == faults.FileDamage || f.Kind == faults.FsyncError)
+		return f.Target == broker && f.From <= s.At && (spec.Loses() || spec.Fails == faults.Syncs)
 	})
 }

@@ -39,7 +39,7 @@ func natsDiskBugs() []signature {
 	cutItsBlock := func(s sighting) bool {
 		isSameServer := s.trigger[0].Target == s.last().Target && s.trigger[1].Target == s.last().Target
 		keptCache := !slices.ContainsFunc(s.Faults, func(f Fault) bool {
-			return f.Kind == faults.PowerLoss && f.Target == s.last().Target && s.trigger[0].From < f.From && f.From < s.trigger[1].From
+			return f.Kind.Spec().CutsPower && f.Target == s.last().Target && s.trigger[0].From < f.From && f.From < s.trigger[1].From
 		})
 		return isSameServer && keptCache && logged("Critical write error: sync ")(s) && logged("past last stream sequence")(s)
 	}

@@ -128,7 +128,7 @@ func (s signature) explains(seen sighting, later []Fault) bool {
 
 func (s step) admits(f Fault, before []Fault) bool {
 	role, _ := faults.TargetRole(f.Target)
-	isListed := lists(s.kinds, string(f.Kind), f.Action) || faults.IsStop(f.Kind) && lists(s.kinds, string(faults.Stop), "")
+	isListed := lists(s.kinds, string(f.Kind), f.Action) || f.Kind.Spec().Graceful && lists(s.kinds, string(faults.Stop), "")
 	return isListed && role == cmp.Or(s.on, faults.Broker) &&
 		(!s.during || f.From <= before[0].To) && (s.after == 0 || f.From-before[len(before)-1].To <= int64(s.after))
 }

@@ -2,39 +2,34 @@
 
 package target
 
-import "strings"
+import (
+	"strings"
 
-// Fragility is a fault that a vendor disclaims even for its recommended durable setup. A known bug is a Trigger.
-type Fragility string
-
-// Values of a Fragility. Each has the name of a hazard.
-const (
-	FragileKill      Fragility = "node-crash"         // any kill or power loss
-	FragileBlackout  Fragility = "cluster-power-loss" // a power loss of all brokers
-	FragileDirectory Fragility = "directory-loss"     // a power loss that undoes changes of directories
-	FragileWrite     Fragility = "write-error"        // a failed write
-	FragileSync      Fragility = "sync-error"         // a failed sync, and then a power loss
-	FragileStop      Fragility = "graceful-stop"      // a graceful stop
-	FragileDelay     Fragility = "delayed-messages"   // a crash while a message is delayed
-	FragileHandover  Fragility = "redelivery"         // a consumer that dies and never returns
+	"pestle/hazards"
 )
 
 // FragileHazards returns the hazards that a system file can list under promises.not.
-func FragileHazards() []string {
-	return []string{
-		string(FragileKill), string(FragileBlackout), string(FragileDirectory), string(FragileWrite), string(FragileSync),
-		string(FragileStop), string(FragileDelay), string(FragileHandover),
+func FragileHazards() (names []string) {
+	for _, h := range hazards.All() {
+		if h.Disclaimer != 0 {
+			names = append(names, h.Name)
+		}
 	}
+	return names
 }
 
-// WhyFragile returns a sentence if the system is documented not to survive a fault, and "" otherwise.
-func (t Target) WhyFragile(f Fragility) string {
+// WhyFragile returns a sentence if the system is documented not to survive a fault, and "" otherwise. A known
+// bug is a Trigger instead.
+func (t Target) WhyFragile(f hazards.Fragility) string {
 	if t.Description == nil {
 		k, _ := Find(t.Kind) // an unknown kind promises to survive everything
 		return k.fragile[f]
 	}
-	if reason := t.Description.Promises.Not[string(f)]; reason != "" {
-		return "The system file does not promise to survive " + string(f) + ": " + strings.TrimSuffix(reason, ".") + "."
+	for _, h := range hazards.All() {
+		reason := t.Description.Promises.Not[h.Name]
+		if h.Disclaimer == f && reason != "" {
+			return "The system file does not promise to survive " + h.Name + ": " + strings.TrimSuffix(reason, ".") + "."
+		}
 	}
 	return ""
 }

@@ -2,6 +2,8 @@
 
 package target
 
+import "pestle/hazards"
+
 // goNSQ is the client that speaks to the target through go-nsq with its default
 // settings.
 const goNSQ = "go-nsq"
@@ -18,8 +20,8 @@ func nsq() Kind {
 		risks: []risk{
 			{setting: "thresholds", values: []string{"default"}, after: BrokerEnded, unless: "mem-queue-size=0", why: "By default, nsqd keeps its queues in memory, so a kill loses them", remedy: "The flags --mem-queue-size=0 and --sync-every=1 in target.flags protect the queued messages, but not those in flight."},
 		},
-		fragile: map[Fragility]string{
-			FragileKill: "NSQ promises no durability: a kill loses the messages that are in memory or in flight.",
+		fragile: map[hazards.Fragility]string{
+			hazards.FragileKill: "NSQ promises no durability: a kill loses the messages that are in memory or in flight.",
 		},
 		Logins:       Logins{Token: true, Advice: "it takes the secret for AUTH from token_env or token_file"},
 		Names:        []string{"group"},

@@ -2,6 +2,8 @@
 
 package target
 
+import "pestle/hazards"
+
 func rabbitmq() Kind {
 	const onlyQuorum = "Pestle reads the replicas of quorum queues only"
 	return Kind{
@@ -85,8 +87,8 @@ func rabbitmqStream() Kind {
 		pace:         recoveryTimes{alone: 10, cluster: 15},
 		HTTP:         true,
 		Versions:     true,
-		fragile: map[Fragility]string{
-			FragileBlackout: "Streams never sync their writes, and rely on the other replicas.",
+		fragile: map[hazards.Fragility]string{
+			hazards.FragileBlackout: "Streams never sync their writes, and rely on the other replicas.",
 		},
 		Can: []Capability{Credit, LateChannel, Leader, MetadataLeader, PeerLinks, Wipe, Upgrade, FinishUpgrade},
 		Cannot: clientLibraryLimits().

@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pestle/hazards"
 	"pestle/internal/form"
 	"pestle/internal/sidetopic"
 )
@@ -140,12 +141,12 @@ type Neighbours struct {
 // Kind describes one system under test, such as Kafka. Its descriptions are phrases for
 // help and error messages.
 type Kind struct {
-	product string               // See Target.Product.
-	topics  sidetopic.Menu       // See Target.TopicMenu.
-	risks   []risk               // See Target.LossySettings.
-	fragile map[Fragility]string // See Target.WhyFragile.
-	pace    recoveryTimes        // See Target.TypicalRecovery.
-	files   fileLayout           // See Target.FillingBody.
+	product string                       // See Target.Product.
+	topics  sidetopic.Menu               // See Target.TopicMenu.
+	risks   []risk                       // See Target.LossySettings.
+	fragile map[hazards.Fragility]string // See Target.WhyFragile.
+	pace    recoveryTimes                // See Target.TypicalRecovery.
+	files   fileLayout                   // See Target.FillingBody.
 
 	dangers  func(p Properties, copies int) []Danger // See Target.Dangers.
 	headline []string                                // See Target.Matters.
@@ -197,7 +198,7 @@ type Kind struct {
 	SessionOutlivesKill bool
 
 	// AdvertisesCanonicalName reports whether a broker may give its clients the name to which its own address
-	// resolves. The adapter knows a broker by that name, so it must outlast a redeploy.
+	// resolves. The adapter knows a broker by that name, so a new container must keep it.
 	AdvertisesCanonicalName bool
 
 	// Logins lists the credentials that target.auth can give.

@@ -8,7 +8,6 @@ import (
 
 	"pestle/campaign/result"
 	"pestle/faults"
-	"pestle/scenarios"
 )
 
 // episodeTable shows which combinations the episodes of a scenario have tested. A row is an impairment
@@ -44,7 +43,7 @@ type episodeCell struct {
 
 func episodeTables(c result.Campaign) (tables []episodeTable) {
 	for _, s := range c.Scenarios {
-		onBrokers := slices.DeleteFunc(slices.Clone(s.Episodes), func(e result.EpisodeCount) bool { return e.Victim == scenarios.VictimConsumer })
+		onBrokers := slices.DeleteFunc(slices.Clone(s.Episodes), func(e result.EpisodeCount) bool { return e.Victim == faults.VictimConsumer })
 		if len(onBrokers) > 0 {
 			tables = append(tables, newEpisodeTable(s.Name, onBrokers))
 		}
@@ -73,7 +72,7 @@ func newEpisodeTable(scenario string, counts []result.EpisodeCount) episodeTable
 
 // addColumns gives the table the columns that have an episode, and returns them in order. All would not fit on a page.
 func (t *episodeTable) addColumns(counts []result.EpisodeCount) (columns []episodeColumn) {
-	for _, blow := range []faults.Kind{faults.Kill, faults.Stop, faults.Redeploy, faults.PowerLoss, faults.Pause, scenarios.NoBlow} {
+	for _, blow := range faults.MainFaults() {
 		var met []faults.Evidence
 		for _, queue := range []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed, faults.Large} {
 			if slices.ContainsFunc(counts, func(e result.EpisodeCount) bool { return e.Blow == blow && e.Queue == queue }) {

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"pestle/checker"
 	"pestle/cmd/internal/cases"
+	"pestle/hazards"
 )
 
 const source = "../../.."
@@ -146,12 +146,12 @@ func TestStaticThePageHasAPlaceForTheTable(t *testing.T) {
 }
 
 func TestStaticEachRowNamesAHazard(t *testing.T) {
-	hazards := map[string]bool{}
-	for _, h := range checker.Hazards() {
-		hazards[h.Name] = true
+	names := map[string]bool{}
+	for _, h := range hazards.All() {
+		names[h.Name] = true
 	}
 	for _, r := range rows {
-		if !r.isSound() && !hazards[r.hazard] {
+		if !r.isSound() && !names[r.hazard] {
 			t.Errorf("%s: there is no hazard %s", r.name, r.hazard)
 		}
 	}

@@ -50,6 +50,7 @@ var Pestle = Rings{
 	{Path: "pestle/services"},
 	{Path: "pestle/services/check"},
 	{Path: "pestle/faults"},
+	{Path: "pestle/hazards"},
 	{Path: "pestle/history"},
 	{Path: "pestle/history/queue"},
 	{Path: "pestle/internal/appnote"},

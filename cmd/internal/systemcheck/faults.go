@@ -9,7 +9,7 @@ import (
 	"time"
 
 	properties "pestle/checker"
-	"pestle/systems/target"
+	"pestle/hazards"
 )
 
 // This file holds the steps that take a consumer or the nodes away.
@@ -23,7 +23,7 @@ func (c *checker) consumerExit() error {
 	if err == nil {
 		err = r.pipe.Close()
 	}
-	if handsOver := c.Target.WhyFragile(target.FragileHandover) == ""; handsOver {
+	if handsOver := c.Target.WhyFragile(hazards.FragileHandover) == ""; handsOver {
 		t.replaced++
 	}
 	if err == nil {

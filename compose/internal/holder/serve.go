@@ -14,7 +14,6 @@ import (
 	"sync"
 	"syscall"
 
-	"pestle/faults"
 	"pestle/faults/disk"
 	"pestle/internal/loopdisk"
 	"pestle/internal/ondisk"
@@ -133,7 +132,7 @@ func (s *service) Wake(r Request, _ *struct{}) error {
 }
 
 func (s *service) Unblock(r Request, _ *struct{}) error {
-	blocks := func(f disk.Imposed) bool { return f.Kind == faults.DiskStuck || f.Kind == faults.DiskSlow }
+	blocks := func(f disk.Imposed) bool { return f.Kind.Spec().DelaysDisk }
 	return s.with(r, func(v *inject.Volume) error {
 		if slices.ContainsFunc(v.ActiveFaults(), blocks) {
 			v.Idle(true)

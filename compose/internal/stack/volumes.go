@@ -200,7 +200,7 @@ func LosesPower(plan scenarios.Plan, p scenarios.Process) bool {
 		return true
 	}
 	return plan.Compose.Allows(scenarios.AllowPowerLoss) &&
-		slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind == faults.PowerLoss && faults.MayMeet(f.Target, p.Name) })
+		slices.ContainsFunc(plan.Faults, func(f faults.Fault) bool { return f.Kind.Spec().CutsPower && faults.MayMeet(f.Target, p.Name) })
 }
 
 // getsDiskFaults reports whether a plan can make the disk of a process fail.

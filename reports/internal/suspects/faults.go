@@ -33,7 +33,8 @@ func (f fault) destroys() bool {
 }
 
 func (f fault) failsWrites() bool {
-	return f.hitsBroker() && slices.Contains([]faults.Kind{faults.DiskFull, faults.DiskWriteShort, faults.FsyncError, faults.FileError}, f.spec.Kind)
+	failsStores := f.spec.Fails == faults.Writes || f.spec.Fails == faults.Syncs || f.spec.Kind == faults.FileError
+	return f.hitsBroker() && failsStores
 }
 
 // weakensAcks reports whether a broker under this fault may acknowledge what it has not stored safely.

@@ -253,7 +253,7 @@ func episodeOf(ref int, planned []faults.Fault) int {
 func (list faultList) blowOf(episode int, planned []faults.Fault) *fault {
 	own := list.where(func(f fault) bool { return episode != 0 && f.hitsBroker() && episodeOf(f.ref, planned) == episode })
 	// A power loss can destroy all that a kill or a stop can, so those prove nothing beside it.
-	powerLosses := own.where(func(f fault) bool { return f.spec.Kind == faults.PowerLoss })
+	powerLosses := own.where(func(f fault) bool { return f.spec.CutsPower })
 	blows := firstOf(powerLosses, own.where(func(f fault) bool { return f.spec.Class == faults.OfProcess }), own.latestFirst())
 	if len(blows) == 0 {
 		return nil

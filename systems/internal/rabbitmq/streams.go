@@ -167,7 +167,7 @@ func askForLeader(ctx context.Context, n systems.Node, topic string) leaderVote 
 }
 
 // countVotes returns the node that has the votes of a majority. A node may advertise another address than
-// the one at which Pestle reaches it, as after a redeploy has changed its host name.
+// the one at which Pestle reaches it, as in a new container with another host name.
 func countVotes(nodes []systems.Node, votes []leaderVote) (leader systems.Node, ok bool) {
 	count, advertisers := map[string]int{}, map[string][]systems.Node{}
 	elected := ""

@@ -6,12 +6,12 @@ import (
 	"pestle/faults"
 )
 
-// This file has the host replace the container of a broker that a redeploy has stopped. That time belongs to
+// This file has the host replace the container of a broker that a fault has stopped for that. That time belongs to
 // the fault, so it counts neither against the broker's shutdown nor against its recovery.
 
-// lacksContainer reports whether the fault is a redeploy whose target has exited, and has no new container yet.
+// lacksContainer reports whether the fault replaces its target's container, which has exited and has no successor yet.
 func (a *action) lacksContainer() bool {
-	return a.fault.Kind == faults.Redeploy && a.exitedAt != never && !a.healed
+	return a.spec.NewContainer && a.exitedAt != never && !a.healed
 }
 
 // replaceContainers asks the host for the new containers. Each may come with a new network namespace, so it waits
