@@ -63,7 +63,7 @@ func (s *httpAPI) stats(r *http.Request) (any, error) {
 func (s *httpAPI) describe(st *step.Stats, view statsView) brokerapi.Stats {
 	out := brokerapi.Stats{
 		Version: s.limits.Version, Health: st.Health, StartTime: s.started.Unix(),
-		Node: st.Node, Quarantine: st.Quarantine, Groups: describeGroups(st.Groups),
+		Node: st.Node, Quarantine: st.Quarantine, Groups: describeGroups(st.Groups), Busy: st.Refusals.Busy,
 		JournalBytes: st.JournalBytes, NeededBytes: st.NeededBytes,
 	}
 	if len(st.Topics) > 0 || view.topic == "" {

@@ -1877,6 +1877,7 @@ components:
         node: {type: integer, format: int64}
         quarantine: {type: string, description: "why this node has stopped participating; empty if it has not"}
         groups: {type: [array, "null"], items: {$ref: "#/components/schemas/GroupStatus"}}
+        busy: {type: boolean, description: "this node has refused publishes in the last seconds, because the cluster is overloaded"}
         journal_bytes: {type: integer, format: int64, description: "size of this node's journal files"}
         journal_needed_bytes: {type: integer, format: int64, description: "the part of them that stored messages take"}
         disk_free_bytes: {type: integer, format: int64}

@@ -48,6 +48,7 @@ type Stats struct {
 	Node       uint64        `json:"node"`
 	Quarantine string        `json:"quarantine,omitempty"` // why this node has stopped participating; empty if it has not
 	Groups     []GroupStatus `json:"groups"`
+	Busy       bool          `json:"busy,omitempty"` // this node has refused publishes in the last seconds, because the cluster is overloaded
 
 	JournalBytes int64 `json:"journal_bytes"`        // size of this node's journal files
 	NeededBytes  int64 `json:"journal_needed_bytes"` // the part of them that stored messages take

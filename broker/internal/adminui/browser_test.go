@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	gonsq "github.com/nsqio/go-nsq"
 
@@ -30,7 +31,8 @@ func TestEveryActionInABrowser(t *testing.T) {
 	ui := "http://" + node.address() + "/admin/#/"
 	for _, part := range []func(*browser, *broker, string){
 		signInAndCreate, publishAndPeek, retentionAndReplay, deadLettersAndRedrive, rejectedMessage, pauseEmptyAndDelete, searchByKeyboard,
-		growthWindowAndTokens, namesThatExist, listsAndDialogsFollowChanges, formerDeadLetterTopic, readOnlyToken,
+		growthWindowAndTokens, namesThatExist, listsAndDialogsFollowChanges, dialogsBelongToTheirPage,
+		formerDeadLetterTopic, twoDeadLetterTopics, readOnlyToken,
 	} {
 		part(b, node, ui)
 	}
@@ -40,6 +42,7 @@ func TestEveryActionInABrowser(t *testing.T) {
 		}
 	}
 	troubledServer(b, node)
+	noticesOfTrouble(b)
 	operateACluster(b, startCluster(t))
 }
 
@@ -75,6 +78,7 @@ func publishAndPeek(b *browser, node *broker, ui string) {
 
 	b.click("main", "Stored messages")
 	b.see("pre", "00 ff 3c 62 3e ..<b>")
+	b.see(".message", "Partition and offset 0:")
 	b.open(ui+"topics/orders/billing?tab=messages", "billing")
 	b.see("pre", markup)
 	b.see("pre", `left\u202eright`)
@@ -101,7 +105,7 @@ func deadLettersAndRedrive(b *browser, node *broker, ui string) {
 
 	cfg := gonsq.NewConfig()
 	cfg.ClientID, cfg.AuthSecret, cfg.MaxInFlight, cfg.OutputBufferSize = "<u>worker</u>", adminToken, 10, -1
-	cfg.DialTimeout, cfg.WriteTimeout = patience, patience
+	cfg.DialTimeout, cfg.WriteTimeout = time.Minute, time.Minute // the longest that go-nsq allows
 	consumer, err := gonsq.NewConsumer("orders", "billing", cfg)
 	must(b.t, err)
 	consumer.SetLogger(log.New(&node.log, "go-nsq ", 0), gonsq.LogLevelInfo)
@@ -126,6 +130,7 @@ func deadLettersAndRedrive(b *browser, node *broker, ui string) {
 	b.see(".message", "Last failure requeued")
 	b.act("Redrive all", "Redrive", "rate", "7")
 	node.await("/channel/redrive"+billing, `"state":"running"`, `"rate":7`)
+	b.see(".notice.warn", "A redrive is waiting until you resume the topic orders")
 	b.act("Stop redrive", "Stop")
 	node.await("/channel/redrive"+billing, `"redrive":null`)
 	node.post("/topic/unpause?topic=orders", "")
@@ -138,7 +143,9 @@ func deadLettersAndRedrive(b *browser, node *broker, ui string) {
 	node.await("/channel/redrive"+billing, `"state":"done"`, `"moved":1`)
 	b.see("main", "No message contains this text")
 	b.see(".tiles", "Dead letters 2 of 3 so far")
-	b.act("Redrive all", "Redrive")
+	b.click("main", "Redrive all")
+	b.see("dialog", "in orders.dead, now 2 messages, leave that topic, whatever a search shows")
+	b.confirm("Redrive")
 	node.await(billingStats, `"redriven_count":3`, `"depth":3`)
 
 	b.click(".tabs", "Policy")
@@ -179,7 +186,7 @@ func retentionAndReplay(b *browser, node *broker, ui string) {
 	b.click("main", "Seek")
 	b.fill("to", "latest")
 	b.click("dialog", "Move the channel")
-	b.see("dialog h2", "Discard 3 unfinished messages?")
+	b.see("dialog", "This discards 3 unfinished messages")
 	node.await(ordersStats+"&channel=audit", `"channel_name":"audit","depth":3`)
 	b.confirm("Discard")
 	node.await(ordersStats+"&channel=audit", `"channel_name":"audit","depth":0`)
@@ -279,6 +286,10 @@ func namesThatExist(b *browser, _ *broker, ui string) {
 	b.fill("topic", "orders")
 	b.click("dialog", "Create")
 	b.see("dialog .notice", "The topic orders already exists")
+	b.fill("partitions", "5")
+	b.fill("channel", "unwanted")
+	b.click("dialog", "Create")
+	b.see("dialog .notice", "already exists, with 2 partitions")
 	b.click("dialog", "Cancel")
 	b.open(ui+"topics/orders", "orders")
 	b.click("main", "Create channel")
@@ -305,14 +316,63 @@ func listsAndDialogsFollowChanges(b *browser, node *broker, ui string) {
 	node.post("/topic/delete?topic=moving", "")
 }
 
+func dialogsBelongToTheirPage(b *browser, node *broker, ui string) {
+	node.post("/pub?topic=kept", "one")
+	node.post("/channel/create?topic=kept&channel=c", "")
+	b.open(ui+"topics", "Topics")
+	b.open(ui+"topics/kept/c", "c")
+	b.click("header", "Freeze")
+	b.click("main", "Empty")
+	b.see("dialog", "now 1 message")
+	node.post("/pub?topic=kept", "two")
+	b.see("dialog", "now 2 messages")
+	b.eval("history.back()")
+	b.await(`document.querySelector("h1").textContent === "Topics" && !document.querySelector("dialog")`)
+	b.click("header", "Unfreeze")
+	node.post("/topic/delete?topic=kept", "")
+}
+
+// twoDeadLetterTopics redrives a channel beside the dead letters of a deleted one, in the default topic.
+func twoDeadLetterTopics(b *browser, node *broker, ui string) {
+	giveUpOn(node, "cards", "gone", "cards.dead")
+	node.post("/channel/delete?topic=cards&channel=gone", "")
+	giveUpOn(node, "cards", "bank", "graveyard")
+	b.open(ui+"topics/cards/bank?tab=dead", "bank")
+	b.see(".tiles", "Dead letters 3")
+	b.act("Redrive all", "Redrive")
+	b.see(".notice.good", "returned 3 messages from graveyard")
+	b.act("Redrive all", "Redrive")
+	b.see(".notice.warn", "returned 0 messages from graveyard. It found no other dead letter")
+	for _, topic := range []string{"cards", "cards.dead", "graveyard"} {
+		node.post("/topic/delete?topic="+topic, "")
+	}
+}
+
+// noticesOfTrouble shows an overloaded node, whose redrive cannot reach the dead letters.
+func noticesOfTrouble(b *browser) {
+	channel := object{"channel_name": "c", "policy": object{"dead_letter_topic": "dead"}}
+	topics := []object{{"topic_name": "t", "channels": []object{channel}}, {"topic_name": "dead", "depth": 3}}
+	node := fakeNodes(b.t, object{
+		"/stats":           object{"busy": true, "topics": topics},
+		"/channel/peek":    object{"messages": []object{}},
+		"/channel/redrive": object{"redrive": object{"state": "done", "from": "dead", "moved": 0, "unsearched": 3}},
+	})
+	web := httptest.NewServer(adminui.New(adminui.Config{Brokers: []string{node}, Client: direct.Client(0), Timeout: patience}))
+	defer web.Close()
+	defer b.do("Page.navigate", object{"url": "about:blank"})
+	b.open(web.URL+"/#/topics/t/c?tab=dead", "c")
+	b.see(".notice.bad", "The cluster is busy")
+	b.see(".notice.warn", "Add partitions to it until it has one in each data group")
+}
+
 func formerDeadLetterTopic(b *browser, node *broker, ui string) {
 	giveUp(node, "loans")
 	b.open(ui+"topics/loans/bank?tab=policy", "bank")
 	b.act("Remove policy", "Remove")
 	b.click(".tabs", "Dead letters")
-	b.see("main .notice", "may be in graveyard")
-	b.see(".tiles", "Dead letters 3")
-	b.act("Redrive all", "Redrive")
+	b.see("main .notice", "are in graveyard")
+	b.see(".tiles", "Dead letters ≤ 3")
+	b.act("Redrive them", "Redrive")
 	b.see(".tiles", "Waiting 3")
 	node.post("/topic/delete?topic=loans", "")
 	node.post("/topic/delete?topic=graveyard", "")
@@ -356,9 +416,12 @@ func troubledServer(b *browser, node *broker) {
 	b.click("dialog", "Close")
 
 	func() {
+		b.click("main", "Delete")
 		frozen.Lock()
 		defer frozen.Unlock()
 		b.see("header", "No answer")
+		b.see("dialog", "an unknown number of unfinished messages")
+		b.click("dialog", "Cancel")
 	}()
 	b.see("header", "1 of 1 node up")
 }

@@ -130,6 +130,9 @@ func (b *browser) await(format string, arguments ...any) {
 func (b *browser) see(selector, text string) {
 	b.t.Helper()
 	b.await(`[...document.querySelectorAll(%s)].some((e) => e.innerText.replace(/\s+/g, " ").includes(%s))`, selector, text)
+	if line, found := b.eval(`document.body.innerText.match(/.*\b(undefined|NaN)\b.*/)?.[0]`).(string); found {
+		b.t.Errorf("the page shows a missing value: %s", line)
+	}
 }
 
 // open goes to an address and waits for the page with the given heading.

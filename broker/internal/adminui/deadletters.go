@@ -10,8 +10,8 @@ import (
 )
 
 // A dead letter needs attention until it is redriven, consumed, deleted or expired, so the backlog of
-// the dead-letter topics decides how many there are. A channel's counters only divide a backlog among
-// the channels: they start again when the channel is recreated, and do not say which topic they are about.
+// the dead-letter topics decides how many there are. Only the messages say whose they are. A channel's counters
+// start again when it is recreated, and know nothing of deletions, so they divide no backlog.
 
 // defaultSuffix turns the name of a topic into that of its default dead-letter topic.
 const defaultSuffix = ".dead"
@@ -24,6 +24,17 @@ type deadLetterTopic struct {
 	backlog int64
 	unseen  bool             // the visitor cannot see the topic, so backlog is only what the channels claim
 	claims  map[origin]int64 // for each channel that may have used the topic, the dead letters that it counts
+	paused  bool
+	sample  sample // the zero value if the topic was not read
+	isWhole bool   // the sample has the whole present backlog
+}
+
+// deadShare is the part of a dead-letter topic's backlog that belongs to some channels.
+type deadShare struct {
+	Topic  string `json:"topic"`
+	Count  int64  `json:"count"`
+	AtMost bool   `json:"at_most"` // Count is only an upper bound
+	Paused bool   `json:"paused"`  // the dead-letter topic is paused
 }
 
 // deadLetterTopicOf returns the dead-letter topic of a policy, or "" if it has none.
@@ -67,7 +78,7 @@ func (v *visit) findDeadLetterTopics(c *cluster, who identity, only string) {
 		}
 	}
 	found := claimsIn(stats.Topics)
-	v.addSampledOrigins(c, who, stats.Topics, found)
+	v.addSamples(c, who, stats.Topics, found)
 	for _, d := range found {
 		d.unseen = !complete
 		if d.unseen {
@@ -76,7 +87,7 @@ func (v *visit) findDeadLetterTopics(c *cluster, who identity, only string) {
 	}
 	for _, t := range stats.Topics {
 		if d := found[t.Name]; d != nil {
-			d.backlog, d.unseen = backlogOf(t), false
+			d.backlog, d.unseen, d.paused = backlogOf(t), false, t.Paused
 		}
 	}
 	c.deadLetterTopics = found
@@ -116,14 +127,24 @@ func (d *deadLetterTopic) sumClaims() (sum int64) {
 	return sum
 }
 
-// addShare adds to f the part of the backlog that may belong to some of the topic's channels. If the
-// backlog exceeds the claims, the rest may belong to any channel.
-func (d *deadLetterTopic) addShare(f *figures, channels int, claimed, total int64) (share int64) {
-	share = min(d.backlog, claimed+max(0, d.backlog-total))
-	exact := !d.unseen && (d.backlog == total || channels == len(d.claims) || claimed == total && d.backlog < total)
-	f.DeadWaiting += share
-	f.DeadAtMost = f.DeadAtMost || share > 0 && !exact
-	return share
+// shareOf returns the number of the topic's dead letters that belong to some channels, or an upper bound.
+func (d *deadLetterTopic) shareOf(channels ...origin) (count int64, atMost bool) {
+	var sampled, claimed int64
+	for _, from := range channels {
+		sampled += d.sample.letters[from]
+		claimed += d.claims[from]
+	}
+	if d.isWhole || d.backlog == 0 {
+		return sampled, false
+	}
+	// A large backlog is taken for theirs if its oldest letters and all counters agree on that.
+	isTheirs := sampled > 0 && sampled == d.sample.size && claimed == d.backlog && claimed == d.sumClaims()
+	return d.backlog, !isTheirs
+}
+
+func (f *figures) addDeadLetters(count int64, atMost bool) {
+	f.DeadWaiting += count
+	f.DeadAtMost = f.DeadAtMost || count > 0 && atMost
 }
 
 // countDeadLetters sets the dead letters that need attention in a cluster's merged topics.
@@ -133,22 +154,26 @@ func (c *cluster) countDeadLetters(topics []*topic) {
 		byName[t.Name] = t
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.deadLetterTopics)) {
-		d := c.deadLetterTopics[name]
-		total, channels, claimed := d.sumClaims(), map[*topic]int{}, map[*topic]int64{}
-		for from, count := range d.claims {
-			t := byName[from.topic]
-			if t == nil {
-				continue
-			}
-			channels[t]++
-			claimed[t] += count
-			ch := find(t.Channels, func(ch *channel) bool { return ch.Name == from.channel })
-			if ch != nil && d.addShare(&ch.figures, 1, count, total) > 0 {
-				ch.DeadTopics = append(ch.DeadTopics, name)
+		d, channels := c.deadLetterTopics[name], map[*topic][]origin{}
+		for from := range d.claims {
+			if t := byName[from.topic]; t != nil {
+				channels[t] = append(channels[t], from)
+				d.addToChannel(name, t.channel(from.channel), from)
 			}
 		}
-		for t := range channels {
-			d.addShare(&t.figures, channels[t], claimed[t], total)
+		for t, own := range channels {
+			t.addDeadLetters(d.shareOf(own...))
 		}
 	}
+}
+
+// addToChannel adds its share to a channel, which may be nil.
+func (d *deadLetterTopic) addToChannel(name string, ch *channel, from origin) {
+	count, atMost := d.shareOf(from)
+	if ch == nil || count == 0 {
+		return
+	}
+	isListed := name == deadLetterTopicOf(ch.Policy) // the channel's list has only the letters in that topic
+	ch.addDeadLetters(count, atMost || !isListed)
+	ch.DeadShares = append(ch.DeadShares, deadShare{Topic: name, Count: count, AtMost: atMost, Paused: d.paused})
 }

@@ -22,16 +22,16 @@
 //
 // Dead letters count only until they are redriven, consumed, deleted or expired. The number comes
 // from the backlog of the dead-letter topics, so it outlasts a recreated channel and a changed
-// policy. It has ≤ if it is only an upper bound, because channels share such a topic or the
-// visitor may not see it. The channel's list is exact for the topic that its policy names, and
-// links to any former one.
+// policy. The UI reads the headers of up to 50 messages of each partition there. The number has ≤ if
+// those and the counters leave open whose letters they are, or if the channel's list lacks some. That list
+// is exact for the topic that the policy names, and links to any former one.
 //
-// The UI recognizes a former dead-letter topic by the name TOPIC.dead, or else by the headers of
-// its 16 oldest messages, provided that it has no consumer and the visitor may read it.
+// The UI recognizes a former dead-letter topic by the name TOPIC.dead, or else by those headers,
+// provided that it has no consumer and the visitor may read it.
 //
 // A node is unreachable if the other nodes hear from it but its HTTP port does not answer the UI,
-// and down if neither hears from it. The consumers of such a node are missing. If it leads a
-// partition, the page says so and uses a follower's figures, which count in-flight and deferred
+// and down if neither hears from it, which the other nodes notice after 2.5 seconds. The consumers of such
+// a node are missing. If it leads a partition, the page says so and uses a follower's figures, which count in-flight and deferred
 // messages as waiting.
 //
 // # Who may use it

@@ -33,12 +33,13 @@ type cluster struct {
 func (c *cluster) source() string { return c.nodes[0].key + " " }
 
 type node struct {
-	key     string                 // identifies the node in the UI; normally its advertised HTTP address
-	member  brokerapi.MemberStatus // zero for an nsqd
-	address string                 // where it is asked
-	located bool                   // address is known
-	stats   *brokerapi.Stats
-	err     error // why it has not answered
+	key      string                 // identifies the node in the UI; normally its advertised HTTP address
+	member   brokerapi.MemberStatus // zero for an nsqd
+	address  string                 // where it is asked
+	located  bool                   // address is known
+	answered bool                   // it has given the status of its cluster
+	stats    *brokerapi.Stats
+	err      error // why it has not answered
 }
 
 func (n *node) name() string {
@@ -73,15 +74,29 @@ func (v *visit) seeds() (addresses []string, failures []error) {
 	return slices.Compact(addresses), failures
 }
 
+// probe asks a host for its cluster. One that has not answered the last time gets less time.
 func (v *visit) probe(address string) answer {
-	timeout := v.cfg.Timeout
 	if v.recall(address).silent {
-		timeout = min(timeout, suspectTimeout)
+		return v.probeWithin(suspectTimeout, address)
 	}
+	return v.probeWithin(v.cfg.Timeout, address)
+}
+
+// probeBriefly is like probe, but hardly waits for a node whose cluster has others to ask.
+func (v *visit) probeBriefly(address string) answer {
+	if address != local && len(v.recall(address).siblings) > 0 {
+		return v.probeWithin(briefTimeout, address)
+	}
+	return v.probe(address)
+}
+
+func (v *visit) probeWithin(timeout time.Duration, address string) answer {
 	a := answer{address: address, status: &brokerapi.ClusterStatus{}}
-	a.err = v.getWithin(timeout, address, "/cluster", nil, a.status)
+	a.err = v.getWithin(min(timeout, v.cfg.Timeout), address, "/cluster", nil, a.status)
 	silent := a.err != nil && statusOf(a.err) == 0 && address != local
-	v.remember(address, func(m *memory) { m.silent = silent })
+	if !silent || timeout > briefTimeout {
+		v.remember(address, func(m *memory) { m.silent = silent })
+	}
 	switch {
 	case statusOf(a.err) == http.StatusNotFound:
 		a.status, a.err = nil, nil
@@ -101,7 +116,7 @@ func (v *visit) findBrokers() (*fleet, error) {
 	for _, err := range failures {
 		f.warnings = append(f.warnings, "Cannot read "+err.Error())
 	}
-	answers := inParallel(seeds, v.probe)
+	answers := inParallel(seeds, v.probeBriefly)
 	for _, a := range answers {
 		v.add(f, a)
 	}
@@ -109,12 +124,7 @@ func (v *visit) findBrokers() (*fleet, error) {
 		if a.err == nil {
 			continue
 		}
-		// The other nodes of its cluster can stand in for a seed that is down.
-		if known := v.recall(a.address); !f.hasMember(known.status) {
-			for _, sibling := range inParallel(known.siblings, v.probe) {
-				v.add(f, sibling)
-			}
-		}
+		v.replaceSeed(f, a.address)
 		if !f.accountsFor(a.address, v.recall(a.address).status) {
 			f.lost = append(f.lost, &node{key: a.address, address: a.address, err: a.err})
 		}
@@ -127,6 +137,21 @@ func (v *visit) findBrokers() (*fleet, error) {
 		return nil, failures[at]
 	}
 	return nil, fmt.Errorf("no broker answers: %s", failures[0].Error())
+}
+
+// replaceSeed lets the other nodes of its cluster stand in for a seed that has not answered. If none
+// answers at once either, all get their full time.
+func (v *visit) replaceSeed(f *fleet, address string) {
+	known := v.recall(address)
+	ask := func(addresses []string, probe func(string) answer) {
+		if len(known.siblings) > 0 && !f.hasMember(known.status) {
+			for _, a := range inParallel(addresses, probe) {
+				v.add(f, a)
+			}
+		}
+	}
+	ask(known.siblings, func(sibling string) answer { return v.probeWithin(briefTimeout, sibling) })
+	ask(append(slices.Clone(known.siblings), address), v.probe)
 }
 
 // add adds the host that gave an answer, and the other members of its cluster.
@@ -156,7 +181,7 @@ func (v *visit) add(f *fleet, a answer) {
 			n.key, n.member, n.address, n.located = m.HTTPAddress, m, withSchemeOf(a.address, m.HTTPAddress), true
 		}
 		if m.ID == a.status.Node {
-			self, n.member, n.address, n.located = n, m, a.address, true
+			self, n.member, n.address, n.located, n.answered = n, m, a.address, true, true
 			n.key = cmp.Or(m.HTTPAddress, a.address, n.key)
 		} else if n.located {
 			siblings = append(siblings, n.address)
@@ -234,51 +259,10 @@ func find[T any](items []*T, matches func(*T) bool) *T {
 	return nil
 }
 
-// survey finds the brokers and fetches their statistics. query returns the parameters of
-// GET /stats for a node.
-func (v *visit) survey(query func(*node) brokerapi.StatsQuery) (*fleet, error) {
-	f, err := v.findBrokers()
-	if err != nil {
-		return nil, err
-	}
-	inParallel(f.nodes(), func(n *node) *node {
-		n.stats, n.err = v.fetchStats(n, query(n))
-		return n
-	})
-	// Only the answer of the node that serves the UI is sure to be meant for this visitor.
-	for _, c := range f.clusters {
-		if n := c.entry; n.err != nil && (n.address == local || len(f.clusters) == 1 && denied(n.err)) {
-			return nil, n.err
-		}
-	}
-	return f, nil
-}
-
-func (v *visit) timeoutFor(n *node) time.Duration {
-	if n.member.ID != 0 && !n.member.Serving && n.address != local {
-		return min(v.cfg.Timeout, suspectTimeout)
-	}
-	return v.cfg.Timeout
-}
-
 // identityIn asks a Pestle node who the visitor is.
 func (v *visit) identityIn(f *fleet) (who identity) {
 	if c := find(f.clusters, func(c *cluster) bool { return c.status != nil }); c != nil {
 		_ = v.get(c.entry.address, "/whoami", nil, &who) // without an answer, the visitor is shown as anonymous
 	}
 	return who
-}
-
-func (v *visit) fetchStats(n *node, query brokerapi.StatsQuery) (*brokerapi.Stats, error) {
-	if !n.located {
-		return nil, errors.New("it has not announced its HTTP address")
-	}
-	stats := &brokerapi.Stats{}
-	if err := v.getWithin(v.timeoutFor(n), n.address, "/stats", query.Values(), stats); err != nil {
-		return nil, err
-	}
-	if stats.Node != n.member.ID {
-		return nil, fmt.Errorf("another broker answers at %s; correct the node's --broadcast-address", n.address)
-	}
-	return stats, nil
 }

@@ -97,8 +97,8 @@ type channel struct {
 	Clients []client        `json:"clients"`
 	Hosts   []*host         `json:"hosts"`
 
-	DeadTopics []string `json:"dead_topics,omitempty"` // the topics that may hold its dead letters
-	Denial     string   `json:"denial,omitempty"`      // why the visitor may not change it
+	DeadShares []deadShare `json:"dead_shares,omitempty"` // its dead letters, by the topic that may hold them
+	Denial     string      `json:"denial,omitempty"`      // why the visitor may not change it
 }
 
 // host is one node's share of a topic or channel: the partitions that it leads, and the

@@ -50,23 +50,32 @@ func TestDeadLettersThatNeedAttention(t *testing.T) {
 	channel := func(name, to string, dead, redriven int) object {
 		return object{"channel_name": name, "dead_letter_count": dead, "redriven_count": redriven, "policy": object{"dead_letter_topic": to}}
 	}
+	backlog := func(name string, depth int) object { return object{"topic_name": name, "depth": depth} }
+	many := strings.Repeat("a", 50)
 	for _, c := range []struct {
 		name     string
 		channels []object
 		dead     object
+		oldest   string // the channel of each letter that can be read
 		want     string // the topic's number, and then each channel's
 	}{
-		{"redriven", []object{channel("a", "dead", 9, 4)}, object{"topic_name": "dead", "depth": 5}, "5 5"},
-		{"consumed", []object{channel("a", "dead", 9, 0)}, object{"topic_name": "dead", "channels": []object{{"channel_name": "triage"}}}, "0 0"},
-		{"being consumed", []object{channel("a", "t.dead", 9, 0)}, object{"topic_name": "t.dead", "channels": []object{{"depth": 1, "in_flight_count": 2}}}, "3 3"},
-		{"shared", []object{channel("a", "dead", 2, 0), channel("b", "dead", 3, 0)}, object{"topic_name": "dead", "depth": 5}, "5 2 3"},
-		{"shared, and one deleted", []object{channel("a", "t.dead", 2, 0), channel("b", "t.dead", 3, 0)}, object{"topic_name": "t.dead", "depth": 4}, "4 ≤2 ≤3"},
-		{"recreated, and redriven since", []object{channel("a", "dead", 2, 3)}, object{"topic_name": "dead", "depth": 2}, "2 2"},
-		{"one of two recreated", []object{channel("a", "t.dead", 2, 0), channel("b", "t.dead", 0, 0)}, object{"topic_name": "t.dead", "depth": 5}, "5 ≤5 ≤3"},
-		{"no policy any more", []object{channel("a", "", 3, 0)}, object{"topic_name": "t.dead", "depth": 3}, "3 3"},
-		{"the topic is gone", []object{channel("a", "dead", 9, 0)}, object{"topic_name": "other", "depth": 5}, "0 0"},
+		{"redriven", []object{channel("a", "dead", 9, 4)}, backlog("dead", 5), "aaaaa", "5 5"},
+		{"consumed", []object{channel("a", "dead", 9, 0)}, object{"topic_name": "dead", "channels": []object{{"channel_name": "triage"}}}, "", "0 0"},
+		{"being consumed", []object{channel("a", "t.dead", 9, 0)}, object{"topic_name": "t.dead", "channels": []object{{"depth": 1, "in_flight_count": 2}}}, "aaa", "3 3"},
+		{"shared", []object{channel("a", "dead", 2, 0), channel("b", "dead", 3, 0)}, backlog("dead", 5), "ababb", "5 2 3"},
+		{"those of one deleted, and the other recreated", []object{channel("a", "dead", 3, 0), channel("b", "dead", 0, 0)}, backlog("dead", 3), "bbb", "3 0 3"},
+		{"the same, and unreadable", []object{channel("a", "dead", 3, 0), channel("b", "dead", 0, 0)}, backlog("dead", 3), "", "≤3 ≤3 ≤3"},
+		{"those of a deleted channel", []object{channel("a", "t.dead", 3, 0)}, backlog("t.dead", 3), "bbb", "3 0"},
+		{"many", []object{channel("a", "dead", 70, 0)}, backlog("dead", 70), many, "70 70"},
+		{"many, and shared", []object{channel("a", "dead", 60, 0), channel("b", "dead", 10, 0)}, backlog("dead", 70), many, "70 ≤70 ≤70"},
+		{"no policy any more", []object{channel("a", "", 3, 0)}, backlog("t.dead", 3), "aaa", "3 ≤3"},
+		{"the topic is gone", []object{channel("a", "dead", 9, 0)}, backlog("other", 5), "", "0 0"},
 	} {
-		node := fakeNodes(t, object{"/stats": object{"topics": []object{{"topic_name": "t", "channels": c.channels}, c.dead}}})
+		var letters []object
+		for _, from := range c.oldest {
+			letters = append(letters, object{"headers": object{"dead-letter-topic": "t", "dead-letter-channel": string(from)}})
+		}
+		node := fakeNodes(t, object{"/stats": object{"topics": []object{{"topic_name": "t", "channels": c.channels}, c.dead}}, "/log": object{"messages": letters}})
 		_, answer := serve(uiFor(adminui.Config{}, node), loopback, "GET", "http://localhost/api/view?topic=t", "")
 		type count struct {
 			N      int  `json:"dead_waiting"`
@@ -90,11 +99,14 @@ func TestDeadLettersThatNeedAttention(t *testing.T) {
 }
 
 // giveUp makes three dead letters of the channel "bank" of a topic, in the topic "graveyard".
-func giveUp(node *broker, topic string) {
-	channel := "?topic=" + topic + "&channel=bank"
-	node.post("/mpub?topic="+topic, "a\nb\nc\n")
+func giveUp(node *broker, topic string) { giveUpOn(node, topic, "bank", "graveyard") }
+
+func giveUpOn(node *broker, topic, name, deadLetterTopic string) {
+	channel := "?topic=" + topic + "&channel=" + name
+	node.post("/topic/create?topic="+topic, "")
 	node.post("/channel/create"+channel, "")
-	node.post("/channel/policy"+channel, `{"dead_letter_topic": "graveyard"}`)
+	node.post("/channel/policy"+channel, toJSON(object{"dead_letter_topic": deadLetterTopic}))
+	node.post("/mpub?topic="+topic, "a\nb\nc\n")
 	for range 3 {
 		_, pulled := node.call("POST", "/channel/pull"+channel+"&wait=20s&lease=15m&max=1", "")
 		_, receipt, _ := strings.Cut(pulled, `"receipt":"`)
@@ -117,7 +129,7 @@ func TestDeadLettersOutliveTheirChannelAndPolicy(t *testing.T) {
 		node := startBroker(t, "")
 		giveUp(node, "t")
 		change(node)
-		for query, want := range map[string][]string{"": {}, "topic=t": {`"dead_topics":["graveyard"]`}} {
+		for query, want := range map[string][]string{"": {}, "topic=t": {`"dead_shares":[{"topic":"graveyard","count":3,"at_most":false`}} {
 			_, answer := serve(uiFor(adminui.Config{}, node.address()), loopback, "GET", "http://localhost/api/view?"+query, "")
 			if !containsAll(answer, append(want, `"dead_waiting":3,"dead_at_most":false`)) {
 				t.Errorf("%s, view?%s: %s", name, query, answer)

@@ -10,15 +10,15 @@ import (
 	"pestle/internal/brokerapi"
 )
 
-// When a policy changes, nothing but the messages says that its former topic holds dead letters. The UI
-// therefore reads the oldest messages of each backlog that has no consumer, and that no counter explains.
+// Nothing but the messages says whose dead letters a topic holds. The UI therefore reads the oldest messages
+// of each dead-letter topic, and of each other backlog without a consumer, which a former policy may have named.
 
 const (
-	sampleSize     = 16 // messages that are read from a partition of a dead-letter topic
+	sampleSize     = 50 // messages that are read from a partition of a dead-letter topic
 	maxSamples     = 16 // topics that are read for one view
 	maxSampledPart = 8  // partitions that are read for one topic
 
-	// A sample is used until its topic gets another message, but at least for this long.
+	// The sample of a larger backlog than that is used for this long after the backlog has changed.
 	sampleLifetime = time.Minute
 	// maxRemembered bounds the samples that are kept.
 	maxRemembered = 100_000
@@ -27,60 +27,80 @@ const (
 // sampled identifies a topic among all clusters.
 type sampled struct{ cluster, topic string }
 
-// sample holds the channels whose dead letters were found in a topic.
+// sample holds the dead letters that were found in a topic.
 type sample struct {
-	origins   []origin
-	published int64 // the topic's count of messages at that time
-	taken     time.Time
+	letters map[origin]int64
+	size    int64 // the number of messages that were read
+	of      contents
+	taken   time.Time
 }
 
-// addSampledOrigins adds the channels whose dead letters are in topics that they do not account for.
-func (v *visit) addSampledOrigins(c *cluster, who identity, topics []brokerapi.Topic, found map[string]*deadLetterTopic) {
+// contents changes whenever a topic gains or loses a message.
+type contents struct{ published, backlog, bytes int64 }
+
+// addSamples reads the topics that may hold dead letters, and adds the channels that it finds there.
+func (v *visit) addSamples(c *cluster, who identity, topics []brokerapi.Topic, found map[string]*deadLetterTopic) {
 	budget, reader := maxSamples, who.parseGrants()
 	for _, t := range topics {
-		consumed := slices.ContainsFunc(t.Channels, func(ch brokerapi.Channel) bool { return ch.ClientCount > 0 })
-		if d := found[t.Name]; backlogOf(t) == 0 || d == nil && consumed || d != nil && d.sumClaims() == backlogOf(t) {
-			continue
-		}
-		if !reader.May(access.Read, t.Name, "") {
+		now := contents{t.MessageCount, backlogOf(t), t.MessageBytes}
+		isConsumed := slices.ContainsFunc(t.Channels, func(ch brokerapi.Channel) bool { return ch.ClientCount > 0 })
+		isOrdinary := found[t.Name] == nil && isConsumed
+		if now.backlog == 0 || isOrdinary || !reader.May(access.Read, t.Name, "") {
 			continue
 		}
 		key := sampled{c.source(), t.Name}
 		s, known := v.recallSample(key)
-		if outdated := !known || s.published != t.MessageCount && time.Since(s.taken) > sampleLifetime; outdated && budget > 0 {
+		hasLetters := found[t.Name] != nil || len(s.letters) > 0
+		canBeCounted := hasLetters && now.backlog <= sampleSize
+		isOutdated := !known || s.of != now && (canBeCounted || time.Since(s.taken) > sampleLifetime)
+		if isOutdated && budget > 0 {
 			budget--
-			if origins, err := v.readOrigins(c.entry, t); err == nil {
-				s = sample{origins, t.MessageCount, time.Now()}
+			if fresh, err := v.readSample(c.entry, t); err == nil {
+				s = fresh
+				s.of = now
 				v.rememberSample(key, s)
 			}
 		}
-		for _, from := range s.origins {
+		for from := range s.letters {
 			claim(found, t.Name, from, 0)
+		}
+		if d := found[t.Name]; d != nil {
+			d.sample, d.isWhole = s, s.of == now && s.size == now.backlog
 		}
 	}
 }
 
-// readOrigins returns the channels that the oldest messages of a topic name in their headers.
-func (v *visit) readOrigins(n *node, t brokerapi.Topic) (origins []origin, err error) {
+// readSample counts the channels that the oldest messages of a topic name in their headers.
+func (v *visit) readSample(n *node, t brokerapi.Topic) (sample, error) {
+	s := sample{letters: map[origin]int64{}, taken: time.Now()}
 	for partition := range min(max(t.PartitionCount, 1), maxSampledPart) {
-		for _, count := range []int{1, sampleSize} { // one message is enough to rule out an ordinary topic
-			var log brokerapi.Log
-			query := url.Values{"topic": {t.Name}, "partition": {strconv.Itoa(partition)}, "count": {strconv.Itoa(count)}}
-			if err := v.get(n.address, "/log", query, &log); err != nil {
-				return nil, err
-			}
-			for _, m := range log.Messages {
-				from := origin{m.Headers["dead-letter-topic"], m.Headers["dead-letter-channel"]}
-				if from.topic == "" {
-					return origins, nil
-				}
-				if !slices.Contains(origins, from) {
-					origins = append(origins, from)
-				}
-			}
+		origins, err := v.readOrigins(n, t.Name, partition, 1)
+		if err == nil && slices.Contains(origins, origin{}) { // one message is enough to rule out an ordinary topic
+			return s, nil
+		}
+		if err == nil && len(origins) > 0 {
+			origins, err = v.readOrigins(n, t.Name, partition, sampleSize)
+		}
+		if err != nil {
+			return sample{}, err
+		}
+		for _, from := range origins {
+			s.size++
+			s.letters[from]++
 		}
 	}
-	return origins, nil
+	return s, nil
+}
+
+// readOrigins returns the origin of each of the oldest messages of a partition. It is empty for an ordinary one.
+func (v *visit) readOrigins(n *node, topic string, partition, count int) (origins []origin, err error) {
+	var log brokerapi.Log
+	query := url.Values{"topic": {topic}, "partition": {strconv.Itoa(partition)}, "count": {strconv.Itoa(count)}}
+	err = v.get(n.address, "/log", query, &log)
+	for _, m := range log.Messages {
+		origins = append(origins, origin{m.Headers["dead-letter-topic"], m.Headers["dead-letter-channel"]})
+	}
+	return origins, err
 }
 
 func (h *Handler) recallSample(key sampled) (s sample, known bool) {

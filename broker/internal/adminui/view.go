@@ -63,6 +63,7 @@ type nodeView struct {
 	// otherwise "down".
 	State    string `json:"state"`
 	Problem  string `json:"problem"` // why it has not answered, or is not healthy
+	Busy     bool   `json:"busy"`
 	Draining bool   `json:"draining"`
 	Joining  bool   `json:"joining"`
 
@@ -237,6 +238,7 @@ func describeNode(c *cluster, n *node, index int, groups []groupView) nodeView {
 	}
 	if s := n.stats; s != nil {
 		out.Version, out.StartTime, out.Memory = cmp.Or(m.Version, s.Version), s.StartTime, s.Memory
+		out.Busy = s.Busy
 		out.JournalBytes, out.NeededBytes, out.DiskFree, out.DiskTotal = s.JournalBytes, s.NeededBytes, s.DiskFree, s.DiskTotal
 		if s.Health != brokerapi.HealthOK {
 			out.Problem = s.Health

@@ -23,6 +23,8 @@ const (
 	// suspectTimeout replaces Config.Timeout for a host that is probably down, so that a frozen
 	// node does not slow down every refresh.
 	suspectTimeout = time.Second
+	// briefTimeout does so for a node whose cluster has others to ask.
+	briefTimeout = 400 * time.Millisecond
 	// changeTimeout limits a change, which may have to wait for an election.
 	changeTimeout = time.Minute
 	// maxHosts bounds what is remembered about hosts, whose addresses may keep changing.

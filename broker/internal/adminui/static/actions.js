@@ -23,6 +23,9 @@ const post = (path, parameters, done, body) => broker("POST", path, parameters, 
 async function create(target, parameters) {
   const { topic, sources } = await request("GET", "view", { topic: target.topic });
   const exists = target.channel ? topic?.channels.some((c) => c.name === target.channel) : topic;
+  if (exists && parameters.partitions && Number(parameters.partitions) !== topic.partitions.length) {
+    throw new Error(`The ${nameOf(target)} already exists, with ${plural(topic.partitions.length, "partition")}. Its page can add partitions.`);
+  }
   if (exists && sources.trim().split(" ").length === 1) throw Object.assign(new Error(`The ${nameOf(target)} already exists.`), { exists });
   return post(`/${kindOf(target)}/create`, { ...target, ...parameters }, exists ? `The ${nameOf(target)} already existed. Every broker has it now.` : `Created ${nameOf(target)}.`);
 }
@@ -76,15 +79,17 @@ function figuresIn({ topic }, target) {
 
 export const emptyQueue = (target) => ask({
   title: `Empty ${nameOf(target)}?`, confirm: "Empty", danger: true,
-  text: (view) => (target.channel ? `This discards all waiting, deferred and in-flight messages of the channel on every node, now ${plural(figuresIn(view, target).unfinished, "message")}. It cannot be undone.`
-    : `This discards the messages that have not reached a channel, now ${plural(figuresIn(view, target).held, "message")}, and those that are retained for replay, on every node. The channels keep theirs. It cannot be undone.`),
+  count: (view) => figuresIn(view, target)[target.channel ? "unfinished" : "held"],
+  text: (amount) => (target.channel ? `This discards all waiting, deferred and in-flight messages of the channel on every node, now ${amount("message")}. It cannot be undone.`
+    : `This discards the messages that have not reached a channel, now ${amount("message")}, and those that are retained for replay, on every node. The channels keep theirs. It cannot be undone.`),
   run: () => post(`/${kindOf(target)}/empty`, target, `Emptied ${nameOf(target)}.`),
 });
 
 // remove deletes a topic or channel, and then goes to the given address.
 export const remove = (target, next) => ask({
   title: `Delete ${nameOf(target)}?`, confirm: "Delete", danger: true,
-  text: (view) => `This deletes the ${target.channel ? "channel, its policy" : "topic, its channels"} and ${plural(figuresIn(view, target).unfinished, "unfinished message")} on every node, and disconnects its consumers. It cannot be undone. Clients that still use the name create it again.`,
+  count: (view) => figuresIn(view, target).unfinished,
+  text: (amount) => `This deletes the ${target.channel ? "channel, its policy" : "topic, its channels"} and ${amount("unfinished message")} on every node, and disconnects its consumers. It cannot be undone. Clients that still use the name create it again.`,
   async run() {
     const done = await post(`/${kindOf(target)}/delete`, target, `Deleted ${nameOf(target)}.`);
     location.hash = next;
@@ -100,8 +105,12 @@ export const unregister = (target) => ask({
 
 export const tombstone = (topic, node) => ask({
   title: `Tombstone ${topic} on ${node.name}?`, confirm: "Tombstone", danger: true,
-  text: node.pestle ? "For a while, discovery stops sending this topic's consumers to the node. No message is deleted."
-    : "For a while, discovery stops sending this topic's consumers to this nsqd. The topic is deleted there, with all its messages. It cannot be undone.",
+  async count() {
+    const share = (await request("GET", "view", { topic })).topic?.hosts.find((x) => x.node === node.key);
+    return share ? share.depth + share.in_flight + share.deferred : null;
+  },
+  text: (amount) => (node.pestle ? "For a while, discovery stops sending this topic's consumers to the node. No message is deleted."
+    : `For a while, discovery stops sending this topic's consumers to this nsqd. The topic is deleted there, with ${amount("unfinished message")}. It cannot be undone.`),
   run: () => post("/topic/tombstone", { topic, via: node.key }, `Tombstoned ${topic} on ${node.name}.`),
 });
 
@@ -133,14 +142,14 @@ export const seek = (target, partitions) => ask({
       const { replayed_count: replayed = 0, skipped_count: skipped = 0 } = await broker("POST", "/channel/seek", parameters);
       return `Moved ${nameOf(target)} to ${values.to}. ${plural(replayed, "message")} to replay, ${skipped} skipped.`;
     };
-    const { skipped_count: skipped } = await broker("GET", "/channel/seek", parameters);
-    return skipped ? askToDiscard(plural(skipped, "unfinished message"), move) : move();
+    return askToDiscard("unfinished message", async () => (await broker("GET", "/channel/seek", parameters)).skipped_count, move);
   },
 });
 
-// askToDiscard opens a second dialog for a change that discards messages as a side effect.
-function askToDiscard(messages, run) {
-  ask({ title: `Discard ${messages}?`, confirm: "Discard", danger: true, text: "It cannot be undone.", run });
+// askToDiscard runs a change that may discard messages as a side effect. If it would, a second dialog asks first.
+async function askToDiscard(noun, count, run) {
+  if (await count() === 0) return run();
+  ask({ title: `Discard ${noun}s?`, confirm: "Discard", danger: true, count, text: (amount) => `This discards ${amount(noun)}. It cannot be undone.`, run });
   return "";
 }
 
@@ -150,15 +159,22 @@ export const deleteMessage = (target, id) => ask({
   run: () => post("/message/delete", { ...target, id }, `Deleted message ${id}.`),
 });
 
-export const redrive = (target, from) => ask({
-  title: `Redrive the dead letters of ${target.channel}?`, confirm: "Redrive",
-  text: "The channel's dead letters leave the dead-letter topic and return to this channel only, with no failures counted.",
-  fields: [
-    { name: "rate", label: "Messages per second", type: "number", min: 1, max: 1000000, value: 100, required: true },
-    { ...nameField("from", "Dead-letter topic", true), value: from, hint: null },
-  ],
-  run: (values) => post("/channel/redrive", target, "Started the redrive.", JSON.stringify({ ...values, rate: Number(values.rate) })),
-});
+// shareIn returns what a view says about a channel's dead letters in one topic.
+export const shareIn = ({ topic }, channel, from) => topic?.channels.find((c) => c.name === channel)?.dead_shares?.find((s) => s.topic === from) ?? { count: 0 };
+
+export function redrive(target, from) {
+  let share = {};
+  ask({
+    title: `Redrive the dead letters of ${target.channel}?`, confirm: "Redrive",
+    count(view) {
+      share = shareIn(view, target.channel, from);
+      return share.count;
+    },
+    text: (amount) => `All of the channel's dead letters in ${from}, now ${share.at_most ? "at most " : ""}${amount("message")}, leave that topic, whatever a search shows. They return to this channel only, with no failures counted.`,
+    fields: [{ name: "rate", label: "Messages per second", type: "number", min: 1, max: 1000000, value: 100, required: true }],
+    run: ({ rate }) => post("/channel/redrive", target, "Started the redrive.", JSON.stringify({ from, rate: Number(rate) })),
+  });
+}
 
 export const redriveChosen = (target, from, ids) => ask({
   title: `Redrive ${plural(ids.length, "dead letter")}?`, confirm: "Redrive",
@@ -208,6 +224,8 @@ export const removePolicy = (target) => ask({
 export const isLimit = (value) => Boolean(value) && value !== "0s" && value !== "refuse";
 export const keepsUnfinished = (limits) => limits?.keep_unfinished ?? true;
 
+const countRetained = async (target) => (await broker("GET", "/topic/retention", target)).retained_count ?? 0;
+
 export const editRetention = (target, retention) => ask({
   title: `Retention of ${target.topic}`, confirm: "Save", danger: true,
   text: "Each limit applies to each partition, and an empty field sets no limit. Messages beyond the limits are discarded at once, which cannot be undone.",
@@ -216,15 +234,14 @@ export const editRetention = (target, retention) => ask({
     const retains = /[1-9]/.test(values.max_age + values.max_bytes);
     const keep = { keep_unfinished: retains ? values.keep_unfinished : undefined };
     const save = () => post("/topic/retention", target, "Saved the retention limits.", settingJSON(retentionFields, values, keep));
-    if (retains) return save();
-    const { retained_count: retained } = await broker("GET", "/topic/retention", target);
-    return retained ? askToDiscard(plural(retained, "retained message"), save) : save();
+    return retains ? save() : askToDiscard("retained message", () => countRetained(target), save);
   },
 });
 
 export const removeRetention = (target) => ask({
   title: `Remove the retention limits of ${target.topic}?`, confirm: "Remove", danger: true,
-  text: "The finished messages that are retained for replay are discarded, which cannot be undone. Unfinished messages no longer expire.",
+  count: () => countRetained(target),
+  text: (amount) => `The finished messages that are retained for replay, now ${amount("message")}, are discarded, which cannot be undone. Unfinished messages no longer expire.`,
   run: () => unset("/topic/retention", target, "Removed the retention limits."),
 });
 

@@ -34,20 +34,37 @@ const overview = (view, topic, channel) => [
 
 const states = [["", "All unfinished"], ["waiting", "Waiting"], ["in_flight", "In flight"]];
 
+// redriveNotice says how far the latest redrive has come, and what to do if it cannot return every dead letter.
+function redriveNotice(view, channel, redrive) {
+  const { topic } = view, left = actions.shareIn(view, channel.name, redrive.from);
+  const amount = redrive.chosen ? `${number(redrive.moved)} of ${plural(redrive.chosen, "chosen message")}` : plural(redrive.moved, "message");
+  const returned = [`returned ${amount} from `, topicLink(redrive.from), "."];
+  if (redrive.state === "running") {
+    const paused = topic.paused ? topic.name : left.paused && redrive.from;
+    return paused ? notice("warn", "A redrive is waiting until you resume the topic ", topicLink(paused), ". It has ", returned)
+      : notice(null, `A redrive is running at ${number(redrive.rate)} a second. It has `, returned);
+  }
+  const isShort = redrive.moved < Math.max(1, redrive.chosen ?? 0);
+  const missesLetters = redrive.unsearched > 0 && left.count > 0 && (isShort || !redrive.chosen);
+  if (missesLetters) {
+    return notice("warn", "The last redrive ", returned, ` It cannot reach ${plural(redrive.unsearched, "message")} of that topic, because `, topicLink(topic.name),
+      " has no partition in their Raft groups. Add partitions to it until it has one in each data group, and the redrive goes on.");
+  }
+  return notice(isShort ? "warn" : "good", "The last redrive ", returned, isShort && " It found no other dead letter of this channel there.");
+}
+
 function deadLetters(view, target, channel, data) {
   const { redrive } = data, running = redrive?.state === "running";
   const source = channel.policy?.dead_letter_topic;
-  const former = (channel.dead_topics ?? []).filter((name) => name !== source);
+  const former = (channel.dead_shares ?? []).filter((share) => share.topic !== source);
+  const redriveButton = (label, from, tone) => !running && action(channel.denial, label, () => actions.redrive(target, from), tone);
   return [
-    former.map((name) => notice("warn", "Dead letters of this channel may be in ", h("a", { href: link(["topics", name], { tab: "messages" }) }, name),
-      ", which its policy does not name. The list below leaves them out.")),
-    redrive && notice(running ? null : "good", running ? `A redrive is running at ${number(redrive.rate)} a second. It has returned ` : "The last redrive returned ",
-      redrive.chosen ? `${number(redrive.moved)} of ${plural(redrive.chosen, "chosen message")}` : plural(redrive.moved, "message"), " from ", topicLink(redrive.from), ".",
-      redrive.unsearched > 0 && ` It cannot reach ${plural(redrive.unsearched, "message")} of that topic in other Raft groups.`),
+    former.map(({ topic, at_most: isBound }) => notice("warn", `Dead letters of this channel ${isBound ? "may be" : "are"} in `, h("a", { href: link(["topics", topic], { tab: "messages" }) }, topic),
+      ", which its policy does not name. The list below leaves them out. ", redriveButton("Redrive them", topic))),
+    redrive && redriveNotice(view, channel, redrive),
     peekedMessages(view, target, data, {
       title: "Dead letters", none: source ? ["There are no dead letters of this channel in ", topicLink(source), "."] : "The channel has no dead-letter topic. Its policy can give it one.",
-      controls: running ? action(channel.denial, "Stop redrive", () => actions.stopRedrive(target), "danger")
-        : action(channel.denial, "Redrive all", () => actions.redrive(target, former[0] ?? source), "primary"),
+      controls: running ? action(channel.denial, "Stop redrive", () => actions.stopRedrive(target), "danger") : source && redriveButton("Redrive all", source, "primary"),
       selection: !running && choiceControls(channel.denial, data, "Redrive", (ids) => actions.redriveChosen(target, source, ids)),
     }),
   ];

@@ -1,17 +1,25 @@
 // Modal dialogs for confirmations and forms.
 
 import { h, patch } from "./dom.js";
+import { plural } from "./format.js";
 import { reload } from "./route.js";
 
 let toastTimer;
-let latestView;
-const openDialogs = new Set(); // the function that draws each
+let shown = {}; // the path of the page that is shown, and its view if that is current
+const openDialogs = new Set();
 
-// updateDialogs gives the open dialogs, and later ones, the view that the page shows.
-export function updateDialogs(view) {
-  latestView = view;
-  for (const draw of openDialogs) draw();
+// updateDialogs closes the dialogs of another page, and lets the others count again. The view is null if the
+// figures of the page are out of date.
+export function updateDialogs(path, view) {
+  shown = { path, view };
+  for (const { page, close, recount } of openDialogs) {
+    if (page === path) recount();
+    else close();
+  }
 }
+
+// isCounting reports whether an open dialog shows a number that must stay current.
+export const isCounting = () => [...openDialogs].some((d) => d.counts);
 
 // mayHaveActed reports whether a change that ended with an error has taken effect somewhere, or may have.
 const mayHaveActed = (error) => error.unanswered || ["PARTIAL_FAILURE", "QUORUM_LOST", "UNCONFIRMED"].includes(error.code);
@@ -44,12 +52,23 @@ function valuesOf(form, fields) {
 // ask opens a dialog. When the user confirms, it calls run with the values of the fields, and
 // shows the text that run returns. If run fails, the dialog stays open and shows the error.
 // In a dangerous dialog without fields, Enter cancels. A dangerous change that may have taken
-// effect is not offered again, because a second one would discard newer messages. The text may be
-// a function of the latest view.
-export function ask({ title, text, fields = [], confirm, danger, run }) {
+// effect is not offered again, because a second one would discard newer messages.
+//
+// A dialog that affects a number of messages has count, which returns that number, or a promise of it, for a
+// current view. Its text is then a function, whose argument turns a noun into a phrase such as "3 messages".
+export function ask({ title, text, count, fields = [], confirm, danger, run }) {
   const dialog = document.body.appendChild(document.createElement("dialog"));
   fields = fields.filter(Boolean);
   let busy = false, failure = "", unsure = false;
+  let amount = null, counting = 0;
+  const phrase = (noun) => (amount === null ? `an unknown number of ${noun}s` : plural(amount, noun));
+  async function recount() {
+    const mine = ++counting;
+    const found = count && shown.view ? await Promise.resolve(shown.view).then(count).catch(() => null) : null;
+    if (mine !== counting) return;
+    amount = found;
+    draw();
+  }
   async function submit(event) {
     event.preventDefault();
     if (busy || danger && unsure) return;
@@ -72,7 +91,7 @@ export function ask({ title, text, fields = [], confirm, danger, run }) {
   }
   const draw = () => patch(dialog, h("form", { onsubmit: submit },
     h("h2", { id: "dialog-title" }, title),
-    text && h("p", { id: "dialog-text" }, typeof text === "function" ? text(latestView) : text),
+    text && h("p", { id: "dialog-text" }, count ? text(phrase) : text),
     fields.length > 0 && h("div.fields", { class: fields.length > 5 && "many" }, fields.map(field)),
     h("div.footer", { key: "footer" },
       h("div", { key: "failure", role: "alert" }, failure && h("p.notice", { class: unsure ? "warn" : "bad" }, failure)),
@@ -82,12 +101,14 @@ export function ask({ title, text, fields = [], confirm, danger, run }) {
   draw();
   dialog.setAttribute("aria-labelledby", "dialog-title");
   dialog.setAttribute("aria-describedby", "dialog-text");
+  const entry = { page: shown.path, close: () => dialog.close(), recount, counts: Boolean(count) };
+  openDialogs.add(entry);
   dialog.onclose = () => {
-    openDialogs.delete(draw);
+    openDialogs.delete(entry);
     dialog.remove();
   };
-  if (typeof text === "function") {
-    openDialogs.add(draw);
+  if (count) {
+    recount();
     reload(); // the page may be frozen
   }
   dialog.showModal();

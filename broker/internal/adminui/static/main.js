@@ -10,7 +10,7 @@ import { forgetToken, hasToken, request, setToken } from "./api.js";
 import { channelPage } from "./channel.js";
 import { forgetSamples } from "./charts.js";
 import { connectionsPage } from "./connections.js";
-import { field, updateDialogs } from "./dialog.js";
+import { field, isCounting, updateDialogs } from "./dialog.js";
 import { h, patch } from "./dom.js";
 import { clock, plural } from "./format.js";
 import { counterPage, lookupPage } from "./lookup.js";
@@ -52,6 +52,7 @@ let overdue = false, overdueTimer = null, lastRefreshMs = 0;
 function watchRefresh() {
   overdueTimer ??= setTimeout(() => {
     overdue = true;
+    updateDialogs(shown?.page.path, null);
     draw();
   }, Math.min(slowestRefreshMs, Math.max(overdueMs, 2 * lastRefreshMs)));
 }
@@ -79,13 +80,13 @@ async function refresh() {
   }
   endWatch(started);
   document.body.classList.remove("navigating");
-  if (shown) updateDialogs(shown.view);
+  updateDialogs(shown?.page.path, failure ? null : shown.view);
   draw();
   if (before && shown && before !== page.path) {
     scrollTo(0, 0);
     document.querySelector("h1")?.focus();
   }
-  if (live && !document.hidden && failure?.status !== 401) {
+  if ((live || isCounting()) && !document.hidden && failure?.status !== 401) {
     timer = setTimeout(refresh, Math.min(slowestRefreshMs, Math.max(refreshMs, restFactor * lastRefreshMs)));
   }
 }
@@ -151,7 +152,7 @@ function draw() {
     h("main", {}, needsToken() ? signInForm() : [
       h("div.notices", { key: "notices", role: "status" },
         failure && notice("bad", failure.message, view && ` The figures below are from ${clock(view.time)}.`),
-        overdue && !failure && notice("bad", "The server of this page has not answered yet.", view && ` The figures below are from ${clock(view.time)}.`),
+        overdue && !failure && notice("bad", "New figures are overdue. A node or the server of this page is slow to answer.", view && ` The figures below are from ${clock(view.time)}.`),
         !live && view && notice(null, `The page is frozen. Its figures are from ${clock(view.time)}.`),
         problems.slice(0, 4).map((p) => notice(p.tone, p.text)),
         problems.length > 4 && notice("warn", `${plural(problems.length - 4, "more problem")}: see the nodes and the quorum.`)),
@@ -166,7 +167,7 @@ addEventListener("hashchange", () => {
 });
 addEventListener("pestle-reload", refresh);
 addEventListener("pestle-redraw", draw);
-document.addEventListener("visibilitychange", () => live && !document.hidden && refresh());
+document.addEventListener("visibilitychange", () => (live || isCounting()) && !document.hidden && refresh());
 addEventListener("keydown", (event) => {
   const search = document.getElementById("search");
   if (event.key === "/" && search && !event.target.closest("input, textarea, select, dialog")) {

@@ -51,7 +51,7 @@ export const loadPeek = (topic, channel, { state, from, contains }, version) => 
 
 export const loadStored = (topic, partition = "0", from = undefined) => keep(0, [topic.published, topic.stored_bytes], async () => {
   const { messages } = await broker("GET", "/log", { topic: topic.name, partition, offset: from, count: listSize, via: topic.via });
-  return { from, partition, messages, next: messages.length > 0 && String(messages.at(-1).offset + 1) };
+  return { from, partition, messages: messages.map((m) => ({ ...m, partition })), next: messages.length > 0 && String(messages.at(-1).offset + 1) };
 });
 
 function body(m) {

@@ -34,6 +34,9 @@ export function problemsOf(view) {
     else if (n.problem) problems.push({ tone: "warn", text: `${name} reports: ${n.problem}` });
     else if (diskIsLow(n)) problems.push({ tone: "warn", text: `${name} has ${bytes(n.disk_free_bytes)} of disk space left, ${diskShare(n)}.` });
   }
+  if (view.nodes.some((n) => n.busy)) {
+    problems.push({ tone: "bad", text: "The cluster is busy: publishes arrive faster than it can store them, so it refuses some. Slow the producers down, or add a cluster." });
+  }
   const numbers = view.clusters.map((c) => c.number);
   if (new Set(numbers).size < numbers.length) problems.push({ tone: "warn", text: "Several clusters have the same --cluster-number, so their message IDs repeat." });
   return problems.sort((a, b) => a.tone.localeCompare(b.tone));
@@ -41,7 +44,7 @@ export function problemsOf(view) {
 
 const stateBadges = (n) => [
   badge(n.state === "up" && n.problem ? "unhealthy" : n.state, n.state === "down" ? "bad" : n.problem ? "warn" : "good", n.problem),
-  n.draining && badge("drained", "warn"), n.joining && badge("joining", "warn"),
+  n.busy && badge("busy", "warn"), n.draining && badge("drained", "warn"), n.joining && badge("joining", "warn"),
 ];
 
 const groupsOf = (view, node) => view.clusters[node.cluster]?.groups ?? [];

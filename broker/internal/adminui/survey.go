@@ -1,0 +1,115 @@
+package adminui
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"pestle/internal/brokerapi"
+)
+
+// This file fetches the statistics of all nodes. A node with many topics may need seconds, and a frozen one
+// never answers. Only its cluster can tell the two apart, so a survey keeps asking that while it waits.
+
+// mostSurveys bounds the attempts for one view. The last one waits for every node.
+const mostSurveys = 3
+
+// survey finds the brokers and fetches their statistics. query returns the parameters of
+// GET /stats for a node.
+func (v *visit) survey(query func(*node) brokerapi.StatsQuery) (*fleet, error) {
+	for attempt := 1; ; attempt++ {
+		f, err := v.findBrokers()
+		if err != nil {
+			return nil, err
+		}
+		isOutdated := v.fetchAll(f, query, attempt < mostSurveys)
+		if !isOutdated {
+			return f, f.refusal()
+		}
+	}
+}
+
+// fetchAll sets the statistics of the nodes. If it may give up, it does so once a cluster has lost a
+// node meanwhile, and then reports that all answers are outdated.
+func (v *visit) fetchAll(f *fleet, query func(*node) brokerapi.StatsQuery, mayGiveUp bool) (isOutdated bool) {
+	ctx, cancel := context.WithCancel(v.request.Context())
+	attempt := &visit{Handler: v.Handler, request: v.request.WithContext(ctx), trusted: v.trusted}
+	var watcher sync.WaitGroup
+	if mayGiveUp {
+		watcher.Go(func() {
+			isOutdated = attempt.awaitLoss(f)
+			cancel()
+		})
+	}
+	inParallel(f.nodes(), func(n *node) *node {
+		n.stats, n.err = attempt.fetchStats(n, query(n))
+		return n
+	})
+	cancel()
+	watcher.Wait()
+	return isOutdated
+}
+
+// awaitLoss reports whether a node stops serving before the visit ends.
+func (v *visit) awaitLoss(f *fleet) bool {
+	for {
+		select {
+		case <-v.request.Context().Done():
+			return false
+		case <-time.After(briefTimeout):
+		}
+		if slices.Contains(inParallel(f.clusters, v.hasLostNode), true) {
+			return true
+		}
+	}
+}
+
+// hasLostNode reports whether any node says that a member which served when the cluster was found no longer does.
+func (v *visit) hasLostNode(c *cluster) bool {
+	isLost := func(m brokerapi.MemberStatus) bool {
+		n := c.node(m.ID)
+		return n != nil && n.member.Serving && !m.Serving
+	}
+	reportsLoss := func(n *node) bool {
+		var status brokerapi.ClusterStatus
+		isAsked := len(c.nodes) > 1 && n.located && n.member.Serving
+		return isAsked && v.getWithin(briefTimeout, n.address, "/cluster", nil, &status) == nil && slices.ContainsFunc(status.Members, isLost)
+	}
+	return slices.Contains(inParallel(c.nodes, reportsLoss), true)
+}
+
+// refusal returns the error of a survey. Only the answer of the node that serves the UI is sure to be meant
+// for this visitor.
+func (f *fleet) refusal() error {
+	for _, c := range f.clusters {
+		if n := c.entry; n.err != nil && (n.address == local || len(f.clusters) == 1 && denied(n.err)) {
+			return n.err
+		}
+	}
+	return nil
+}
+
+// timeoutFor returns how long to wait for a node. It is short if the node's cluster does not hear from it.
+func (v *visit) timeoutFor(n *node) time.Duration {
+	if n.member.ID != 0 && !n.member.Serving && !n.answered {
+		return min(v.cfg.Timeout, briefTimeout)
+	}
+	return v.cfg.Timeout
+}
+
+func (v *visit) fetchStats(n *node, query brokerapi.StatsQuery) (*brokerapi.Stats, error) {
+	if !n.located {
+		return nil, errors.New("it has not announced its HTTP address")
+	}
+	stats := &brokerapi.Stats{}
+	if err := v.getWithin(v.timeoutFor(n), n.address, "/stats", query.Values(), stats); err != nil {
+		return nil, err
+	}
+	if stats.Node != n.member.ID {
+		return nil, fmt.Errorf("another broker answers at %s; correct the node's --broadcast-address", n.address)
+	}
+	return stats, nil
+}
