@@ -95,8 +95,8 @@
 //
 // # Limits
 //
-//   - A page refreshes every 2 seconds, and less often, down to every 15, if a refresh takes over
-//     half a second. A hidden or frozen page does not refresh. The page shows No answer when a
+//   - A page refreshes every 2 seconds, and less often, down to every 15, if two refreshes take over
+//     half a second each. A hidden or frozen page does not refresh. The page shows No answer when a
 //     refresh takes over 3 seconds and twice as long as the last one.
 //   - An open list of messages is read again after your own changes. After those of others, it
 //     says that it is outdated.

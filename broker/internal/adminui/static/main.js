@@ -47,6 +47,7 @@ let failure = null; // why the last refresh failed
 let live = true, signingIn = false;
 let timer, generation = 0;
 let overdue = false, overdueTimer = null, lastRefreshMs = 0;
+let usualRefreshMs = 0; // the shorter of the last two, because one may have waited for a node that froze
 
 // watchRefresh starts the wait for an answer, unless an earlier refresh has started it.
 function watchRefresh() {
@@ -59,7 +60,9 @@ function watchRefresh() {
 
 function endWatch(started) {
   clearTimeout(overdueTimer);
-  [overdue, overdueTimer, lastRefreshMs] = [false, null, performance.now() - started];
+  const tookMs = performance.now() - started;
+  usualRefreshMs = Math.min(lastRefreshMs, tookMs);
+  [overdue, overdueTimer, lastRefreshMs] = [false, null, tookMs];
 }
 
 async function refresh() {
@@ -87,7 +90,7 @@ async function refresh() {
     document.querySelector("h1")?.focus();
   }
   if ((live || isCounting()) && !document.hidden && failure?.status !== 401) {
-    timer = setTimeout(refresh, Math.min(slowestRefreshMs, Math.max(refreshMs, restFactor * lastRefreshMs)));
+    timer = setTimeout(refresh, Math.min(slowestRefreshMs, Math.max(refreshMs, restFactor * usualRefreshMs)));
   }
 }
 
