@@ -92,10 +92,17 @@ func (f *repeatedHTTP) apply(cmd *cobra.Command, file form.Values, r brokerapi.R
 	trial.Query = url.Values{}
 	maps.Copy(trial.Query, r.Query)
 	trial.Query.Set("dry_run", "true")
+	var planned []appliedChange
 	for _, c := range clusters {
 		if err := c.send(cmd, trial); err != nil {
 			fmt.Fprintf(cmd.ErrOrStderr(), "the file cannot be applied to the cluster of %s, so no cluster was changed\n", c.HTTP)
 			return locateInFile(file, err)
+		}
+		planned = append(planned, c.changes...)
+	}
+	if !dryRun {
+		if err := confirmChanges(cmd, planned); err != nil {
+			return err
 		}
 	}
 	var failures []error

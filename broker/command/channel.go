@@ -61,8 +61,8 @@ func channelSeekCommand(node *clusterNode) *cobra.Command {
 	cmd := queueAction(node, "channel", "seek", "repositioned", "Replay a channel from an earlier position, or skip ahead")
 	cmd.Long = `Reposition a channel. It then delivers every stored message from that position
 on. A seek backwards keeps the earlier unfinished messages, and a seek forwards
-skips them. Finished messages are stored only if the topic retains them; see
-pestle topic retention.`
+discards them, if you confirm that or give --yes. Finished messages are stored
+only if the topic retains them; see pestle topic retention.`
 	cmd.Example = `  pestle channel seek orders billing --to earliest
   pestle channel seek orders billing --to 2026-01-31T09:00:00Z
   pestle channel seek orders billing --to 1234 --partition 2`

@@ -20,7 +20,7 @@ import (
 )
 
 // A command that would discard messages as a side effect asks first, if a person runs it. In a
-// script, it proceeds and reports the number.
+// script, it needs --yes.
 
 // isTerminal reports whether a command's input is a terminal. Tests replace it.
 var isTerminal = func(in io.Reader) bool {
@@ -29,17 +29,20 @@ var isTerminal = func(in io.Reader) bool {
 }
 
 func defineYes(cmd *cobra.Command) {
-	cmd.Flags().Bool("yes", false, "do not ask before discarding messages; only a terminal is asked")
+	cmd.Flags().Bool("yes", false, "discard messages without asking; without a terminal, the command otherwise refuses to")
 }
 
-// asks reports whether the command must ask before it discards messages.
-func asks(cmd *cobra.Command) bool {
+// needsConsent reports whether the command must not discard messages unless the user confirms that.
+func needsConsent(cmd *cobra.Command) bool {
 	yes, err := cmd.Flags().GetBool("yes")
-	return err == nil && !yes && isTerminal(cmd.InOrStdin())
+	return err == nil && !yes
 }
 
 // confirm states a consequence, and returns an error unless the user accepts it.
 func confirm(cmd *cobra.Command, consequence string) error {
+	if !isTerminal(cmd.InOrStdin()) {
+		return &cli.ExitError{Code: cli.ExitViolation, Err: fmt.Errorf("nothing was changed. %s; to accept that, add --yes", consequence)}
+	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s. Continue? [y/N] ", consequence)
 	answered := make(chan string, 1)
 	go func() {
@@ -58,7 +61,7 @@ func confirm(cmd *cobra.Command, consequence string) error {
 
 // confirmSkip asks before a seek, or the creation of a channel, skips unfinished messages.
 func (n *clusterNode) confirmSkip(cmd *cobra.Command, query url.Values) error {
-	if !asks(cmd) || !query.Has("to") && !query.Has("start") {
+	if !needsConsent(cmd) || !query.Has("to") && !query.Has("start") {
 		return nil
 	}
 	var preview brokerapi.Seek
@@ -71,7 +74,7 @@ func (n *clusterNode) confirmSkip(cmd *cobra.Command, query url.Values) error {
 
 // confirmEndOfRetention asks before a topic gets limits that retain nothing.
 func (n *clusterNode) confirmEndOfRetention(cmd *cobra.Command, query url.Values, next settingValues) error {
-	if !asks(cmd) || next.retains() {
+	if !needsConsent(cmd) || next.retains() {
 		return nil
 	}
 	var current brokerapi.Retention
@@ -89,25 +92,28 @@ func (values settingValues) retains() bool {
 	return len(values) > 0 && (err != nil || limits.Retains())
 }
 
-// confirmApply asks before a request for /topic/apply discards retained messages on any of the nodes.
-func confirmApply(cmd *cobra.Command, node clusterNode, addresses []string, r brokerapi.Request) error {
-	if !asks(cmd) {
+// confirmApply asks before a request for /topic/apply discards retained messages.
+func (n *clusterNode) confirmApply(cmd *cobra.Command, r brokerapi.Request) error {
+	if !needsConsent(cmd) {
 		return nil
 	}
 	r.Query = maps.Clone(r.Query)
 	r.Query.Set("dry_run", "true")
-	if len(addresses) == 0 {
-		addresses = []string{node.http}
+	var result struct{ Changes []appliedChange }
+	if _, err := n.decode(cmd.Context(), r, &result); err != nil {
+		return err
+	}
+	return confirmChanges(cmd, result.Changes)
+}
+
+// confirmChanges asks before the changes of a dry run are made, if they discard retained messages.
+func confirmChanges(cmd *cobra.Command, changes []appliedChange) error {
+	if !needsConsent(cmd) {
+		return nil
 	}
 	var discarded int64
-	for _, node.http = range addresses {
-		var result struct{ Changes []appliedChange }
-		if _, err := node.decode(cmd.Context(), r, &result); err != nil {
-			return err
-		}
-		for _, x := range result.Changes {
-			discarded += x.Discarded
-		}
+	for _, x := range changes {
+		discarded += x.Discarded
 	}
 	return confirmDiscard(cmd, discarded)
 }

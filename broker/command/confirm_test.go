@@ -51,3 +51,18 @@ func TestTerminalIsAskedBeforeMessagesAreDiscarded(t *testing.T) {
 		}
 	}
 }
+
+func TestAScriptDiscardsMessagesOnlyWithYes(t *testing.T) {
+	b := startToolBroker(t)
+	b.run("topic apply - --http HTTP", "topics: [{name: t, retention: {max_age: 1h}}]", cli.ExitPass, "")
+	b.run("pub -nsqd-tcp-address TCP -topic t", "1\n2\n3\n", cli.ExitPass, "")
+	b.run("channel create t c --start latest --http HTTP", "y\n", cli.ExitViolation, "discards 3 unfinished messages")
+	b.run("channel create t c --start earliest --http HTTP", "", cli.ExitPass, "")
+	b.run("channel create t c --start latest --http HTTP", "", cli.ExitPass, "") // the channel exists, and stays as it is
+	b.run("channel seek t c --to latest --http HTTP", "y\n", cli.ExitViolation, "add --yes")
+	b.run("channel seek t c --to latest --yes --http HTTP", "", cli.ExitPass, "3 unfinished messages skipped")
+	b.run("topic retention t --remove --http HTTP", "", cli.ExitViolation, "discards 3 retained messages")
+	b.run("topic apply - --http HTTP", "topics: [{name: t, retention: {max_length: 5}}]", cli.ExitViolation, "discards 3 retained messages")
+	b.run("topic apply - --http HTTP --http "+startToolBroker(t).http, "topics: [{name: t, retention: {max_length: 5}}]", cli.ExitViolation, "discards 3 retained messages")
+	b.run("channel seek t c --to earliest --http HTTP", "", cli.ExitPass, "3 messages to replay")
+}

@@ -35,7 +35,7 @@ otherwise the error names the first line that was not.`,
 	flags.StringVar(&p.Topic, "topic", "", "`name` of the topic")
 	flags.StringVar(&f.delimiter, "delimiter", `\n`, "`byte` that ends a message, or an escape such as \\t or \\0")
 	flags.Int64Var(&p.Rate, "rate", 0, "most `messages` a second; 0 for no limit")
-	flags.StringVar(&f.mode, "mode", "", "`mode` for several brokers: all (each gets a copy; the default with --nsqd-tcp-address) or failover (one gets it)")
+	flags.StringVar(&f.mode, "mode", "", "`mode` for several brokers: all (each cluster or nsqd gets one copy; the default with --nsqd-tcp-address) or failover (one gets it)")
 	flags.DurationVar(&p.RetryFor, "retry-for", 10*time.Second, "how long to repeat a failed publish, which can store it twice; 0 never repeats")
 	flags.BoolVar(&f.json, "json", false, "print a summary as JSON at the end")
 	f.defineOptions(flags, "producer-opt")

@@ -60,7 +60,7 @@ func TestTopicChannelAndMessageCommands(t *testing.T) {
 	run(cli.ExitPass, "cancelled message "+delayed, "message cancel orders "+delayed)
 	run(cli.ExitPass, "deleted message "+first, "message delete orders "+first)
 
-	run(cli.ExitPass, "repositioned channel orders/billing", "channel seek orders billing --to latest")
+	run(cli.ExitPass, "repositioned channel orders/billing", "channel seek orders billing --to latest --yes")
 	run(cli.ExitPass, "no messages", "message peek orders billing")
 	run(cli.ExitPass, "created", "channel create orders billing --start earliest")
 	run(cli.ExitPass, "no messages", "message peek orders billing")

@@ -109,6 +109,16 @@ func TestToolsPassEachMessageOnce(t *testing.T) {
 	b.run("tail -nsqd-tcp-address TCP -topic t -channel c -n 1 -json", "", 0, `"body_base64":"/w=="`)
 }
 
+func TestPubStoresOneCopyInEachCluster(t *testing.T) {
+	first, second := startToolBroker(t), startToolBroker(t)
+	alias := strings.Replace(first.tcp, "127.0.0.1", "localhost", 1)
+	first.run("pub -topic t -nsqd-tcp-address TCP -nsqd-tcp-address "+second.tcp+" -nsqd-tcp-address "+alias, "1\n2\n", 0, "published 2 messages")
+	for _, b := range []toolBroker{first, second} {
+		b.run("pub -topic t -nsqd-tcp-address TCP", "end\n", 0, "")
+		b.wantTail("c", "1", "2", "end")
+	}
+}
+
 func TestTailWithoutAChannelRemovesNothing(t *testing.T) {
 	b := startToolBroker(t)
 	b.run("pub -nsqd-tcp-address TCP -topic t", "1\n2\n3\n", 0, "")

@@ -203,13 +203,13 @@ accept the file. The command then reports how their topics and channels differ.`
 			if r.Body, err = encodeTopics(file); err != nil {
 				return cli.Failure(err)
 			}
-			if !dryRun {
-				if err := confirmApply(cmd, *node, clusters.addresses, r); err != nil {
-					return locateInFile(file, err)
-				}
-			}
 			if len(clusters.addresses) > 1 {
 				return clusters.apply(cmd, file, r, dryRun)
+			}
+			if !dryRun {
+				if err := node.confirmApply(cmd, r); err != nil {
+					return locateInFile(file, err)
+				}
 			}
 			var result struct{ Changes []appliedChange }
 			body, err := node.decode(cmd.Context(), r, &result)

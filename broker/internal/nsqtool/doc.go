@@ -26,9 +26,9 @@
 // # Publish, print and watch
 //
 // pub sends its messages in order, in batches of up to 1,000. Like to_nsq, it gives a copy to each
-// --nsqd-tcp-address, so add --mode failover if you list several nodes of one cluster. A batch
-// that is repeated after a failure can be stored twice, so the command logs a warning with the
-// line number.
+// nsqd among its --nsqd-tcp-address flags. The nodes of one cluster get one copy together, and stand
+// in for each other after a failure. A batch that is repeated after a failure can be stored twice,
+// so the command logs a warning with the line number.
 //
 // With --channel, tail is one of that channel's consumers. Without it, tail watches: it prints
 // copies of new messages, and of the backlog of a topic without channels, and removes nothing. It

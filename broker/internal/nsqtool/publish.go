@@ -27,7 +27,7 @@ type Publisher struct {
 	Topic     string
 	Delimiter byte
 	Rate      int64         // messages a second; 0 for no limit
-	Failover  bool          // publish to one broker that works, instead of to all
+	Failover  bool          // publish to one broker that works, instead of to each cluster
 	RetryFor  time.Duration // how long to repeat a publish that failed for a temporary reason
 
 	Progress func(acknowledged int64) // is called after each batch; may be nil
@@ -115,24 +115,35 @@ func (p *Publisher) connect(ctx context.Context) error {
 	} else if len(addresses) == 0 {
 		return errors.New("the directory lists no broker")
 	}
-	p.destinations = []*destination{{addresses: addresses}}
-	if !p.Failover {
-		p.destinations = nil
-		for _, address := range addresses {
-			p.destinations = append(p.destinations, &destination{addresses: []string{address}})
-		}
+	if p.Failover {
+		p.destinations = []*destination{{addresses: addresses}}
+		return p.reconnect(ctx, p.destinations[0])
 	}
-	nodes := 0
-	for _, d := range p.destinations {
-		if err := p.reconnect(ctx, d); err != nil {
+	return p.connectToEachCluster(ctx, addresses)
+}
+
+// connectToEachCluster makes one destination of the nodes of each cluster, and one of each nsqd.
+func (p *Publisher) connectToEachCluster(ctx context.Context, addresses []string) error {
+	p.Watch = true // a node names its cluster only to a client that may watch
+	clusters := map[uint32]*destination{}
+	for _, address := range addresses {
+		conn, err := p.dial(ctx, address, -1)
+		if err != nil {
 			return err
 		}
-		if d.conn.IsPestle() {
-			nodes++
+		tag := conn.Server.ClusterTag
+		if d := clusters[tag]; d != nil && tag != 0 {
+			conn.Close()
+			d.addresses = append(d.addresses, address)
+			continue
 		}
+		clusters[tag] = &destination{addresses: []string{address}, conn: conn}
+		p.destinations = append(p.destinations, clusters[tag])
 	}
-	if nodes > 1 {
-		p.Log.Warn("each address receives a copy of every message; if they are nodes of one cluster, use --mode failover")
+	for _, d := range p.destinations {
+		if len(d.addresses) > 1 {
+			p.Log.Info("these nodes are one cluster, which gets one copy of each message", "addresses", strings.Join(d.addresses, " "))
+		}
 	}
 	return nil
 }
