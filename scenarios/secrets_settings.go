@@ -36,6 +36,10 @@ func sealSetting(path, value string, named map[string]string) string {
 	if at.Key == "" && !strings.ContainsAny(value, "[{ :") {
 		known = slices.DeleteFunc(known, func(k secret.Known) bool { return !secret.IsDistinctive(k.Value) })
 	}
+	isFreeText := at.Key != "" || slices.Contains(slices.Concat(userTexts, userLists), at.Field) || strings.ContainsAny(value, "[{")
+	if !isFreeText {
+		known = slices.DeleteFunc(known, func(k secret.Known) bool { return k.Unmarked }) // a name, such as that of an image, is public
+	}
 	isWholeSecret := slices.ContainsFunc(known, func(k secret.Known) bool { return k.Value == value })
 	if at.Field == "env" && !isWholeSecret {
 		at.Field = "" // Settings identify a campaign, so the rest of the variable must stay.

@@ -161,3 +161,15 @@ func TestSealedSettingsDifferWhereTheSettingsDo(t *testing.T) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }
+
+func TestAnInheritedValueThatLooksRandomIsSealedOnlyInFreeText(t *testing.T) {
+	t.Setenv("STRIPE_SK", "zq0a1b2c3d4")
+	sealed := SealSettings([]string{"application.env.PAY=zq0a1b2c3d4", "target.image=shop:zq0a1b2c3d4"})
+	if want := []string{"application.env.PAY=__secret_PAY__", "target.image=shop:zq0a1b2c3d4"}; !slices.Equal(sealed, want) {
+		t.Errorf("got %q, want %q", sealed, want)
+	}
+	plan := planWithSecrets(t, "application.prepare=[tool, zq0a1b2c3d4]").Sealed()
+	if text := string(plan.Canonical()); !strings.Contains(text, `["tool","__secret_STRIPE_SK__"]`) {
+		t.Errorf("the plan is %s", text)
+	}
+}

@@ -18,6 +18,29 @@ var secretOptions = map[string]string{
 	"rabbitmqadmin": "-p", "rabbitmqctl": "add_user+ change_password+ authenticate_user+",
 	"mysql": "-p", "mysqladmin": "-p", "mysqldump": "-p", "mariadb": "-p", "mongo": "-p", "mongosh": "-p", "cqlsh": "-p", "sqlcmd": "-P",
 	"sshpass": "-p", "login": "-p", "ipmitool": "-P", "keytool": "-storepass -keypass",
+
+	// For these, the options of guessedOptions name a path, a project or a package.
+	"mkdir": "", "cp": "", "cargo": "", "go": "", "mvn": "", "gradle": "", "gradlew": "", "pytest": "", "tsc": "", "docker-compose": "", "compose": "",
+}
+
+// guessedOptions introduce a password in many programs, and a port or a name in others. With a program
+// that secretOptions lacks, they mark a value that looks like a password.
+var guessedOptions = []string{"-p", "-P", "-a", "-w", "-k"}
+
+// notPassword matches a file, an address, a flag, a setting and a placeholder.
+var notPassword = regexp.MustCompile(`^[-.~]|^[\w.-]*/[\w./-]*\.[a-z]+$|^[\w-]+\.[a-z]{1,5}$|:\d+$|^[\w.-]+=[^=]|\s|\$[A-Z_({]|\{[\w.:-]+\}`)
+
+// guessedSecretAt returns the password that the first word seems to introduce.
+func guessedSecretAt(words []string) Known {
+	const shortest = 7
+	for _, option := range guessedOptions {
+		a := secretAt(option, words)
+		isCommon := strings.EqualFold(words[0], "-p") && len(a.Value) >= shortest && mixedLetters.MatchString(a.Value) && !strings.Contains(a.Value, "/")
+		if (isCommon || looksRandom(a.Value)) && !notPassword.MatchString(a.Value) && a.Value != Hidden {
+			return a
+		}
+	}
+	return Known{}
 }
 
 const quotedWord = `"(?:[^"\\]|\\.)*"|'[^'\n]*'`
@@ -39,11 +62,15 @@ func secretArguments(text string, word *regexp.Regexp) (found []Known) {
 		}
 	}
 	var options []string
+	isListed := false
 	for i, w := range words {
 		if list, isProgram := secretOptions[path.Base(w)]; isProgram && !strings.Contains(w, "://") {
-			options = strings.Fields(list)
+			options, isListed = strings.Fields(list), true
 		} else if w == "ssh" || len(w) == 1 && strings.ContainsAny(w, "];|&") {
-			options = nil
+			options, isListed = nil, false
+		}
+		if a := guessedSecretAt(words[i:]); !isListed && a.Value != "" {
+			found = append(found, a)
 		}
 		for _, option := range options {
 			if a := secretAt(option, words[i:]); a.Value != "" && !notSecret.MatchString(a.Value) {

@@ -2,10 +2,14 @@ package secret
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
+
+	"pestle/internal/textfile"
 )
 
 // A digest leaves out the secrets of what it hashes. The rules in this file never change, because a
@@ -48,6 +52,23 @@ func (f *Finder) ForDigest(public string) *strings.Replacer {
 	}
 	return strings.NewReplacer(pairs...)
 }
+
+// SettingsDigest returns a digest of a settings file without its secrets, or "" if it cannot be read.
+func SettingsDigest(path string) string {
+	data := readSmall(path)
+	if data == nil {
+		return ""
+	}
+	var f Finder
+	text := comment.ReplaceAllString(string(textfile.Decode(data)), "")
+	f.SearchFile(text)
+	for _, match := range settingLine.FindAllStringSubmatch(text, -1) {
+		f.searchStableVariable(match[1], strings.Trim(match[2], "\"', \r"))
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(f.ForDigest("").Replace(text))))
+}
+
+var settingLine = regexp.MustCompile(`(?m)^\s*"?([\w.-]+)"?[ \t]*[=:](.*)`)
 
 // longestFirst sorts secrets and drops repeats. One secret may contain another.
 func longestFirst(secrets []string) []string {

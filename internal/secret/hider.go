@@ -12,6 +12,8 @@ import (
 type Known struct {
 	Value  string
 	Before string // The name, flag or user that marked it, or "".
+
+	Unmarked bool `json:",omitempty"` // It only looks random, and Before is an ordinary name.
 }
 
 // Hider replaces known secrets. A nil Hider knows none. It is safe for concurrent use.

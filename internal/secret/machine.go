@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"pestle/internal/textfile"
@@ -23,6 +24,9 @@ func (f *Finder) SearchEnvironment() {
 		if !isLocation && name != "PWD" && name != "OLDPWD" {
 			f.SearchVariable(name, value)
 		}
+		if isUnmarked(name, value) {
+			f.Add(Known{Before: name, Value: value, Unmarked: true})
+		}
 	}
 }
 
@@ -40,8 +44,10 @@ func (f *Finder) AddFileAt(path string) { f.AddFile(string(textfile.Decode(readS
 var (
 	fileSuffix = regexp.MustCompile(`(?i)[_-]?(file|path)$`)
 	// settingsFile matches the name of a file with settings, and usualFile that of one which a program loads by itself.
-	settingsFile = regexp.MustCompile(`(?i)\.env\b|\.(ya?ml|json|toml|ini|conf|cfg|properties)$`)
+	settingsFile = regexp.MustCompile(`(?i)\.env\b|\.(ya?ml|json|toml|ini|conf|cfg|cnf|config|properties|xml)$`)
 	usualFile    = regexp.MustCompile(`(?i)\.env\b|^(config|settings|appsettings|application|secrets?|credentials)\b`)
+	// settingsPath matches the path of another file that may hold settings, such as settings.py, config/mail.rb or .pgpass.
+	settingsPath = regexp.MustCompile(`(?i)(conf|settings|secret|credential|passw|token)[^/]*(/[^/]+)?$|/\.[^/]+$`)
 )
 
 // SearchNamedFile searches the file that a variable or a flag names, if there is one. The file of
@@ -69,9 +75,38 @@ func (f *Finder) SearchUsualFiles(dir string) {
 	}
 }
 
+// IsSettingsFile reports whether a file has the name of an env file, or the extension of a format for settings.
+func IsSettingsFile(path string) bool { return settingsFile.MatchString(filepath.Base(path)) }
+
+// MayHoldSettings reports whether SearchUsedFile reads the file at path.
+func MayHoldSettings(path string) bool {
+	return IsSettingsFile(path) || settingsPath.MatchString(path) || IsFileName(filepath.Base(path))
+}
+
+// SearchUsedFile searches a file that a program has opened, if its path suggests settings or a secret.
+// Code and other free forms have many words after a name such as token, so there it takes only generated values.
+func (f *Finder) SearchUsedFile(path string) {
+	if !MayHoldSettings(path) {
+		return
+	}
+	text := string(textfile.Decode(readSmall(path)))
+	switch name := filepath.Base(path); {
+	case settingsFile.MatchString(name):
+		f.searchSettings(text)
+	case IsFileName(name) && len(strings.Fields(text)) == 1 && IsDistinctive(strings.TrimSpace(text)):
+		f.AddFile(text)
+	default:
+		var all Finder
+		all.searchSettings(text)
+		isWord := func(k Known) bool { return !looksRandom(k.Value) && !privateKey.MatchString(k.Value) }
+		f.Add(slices.DeleteFunc(all.known, isWord)...)
+	}
+}
+
 func (f *Finder) searchSettings(text string) {
 	f.SearchFile(text)
 	f.SearchData(comment.ReplaceAllString(text, ""))
+	f.searchUnmarked(text)
 }
 
 // SearchEnvFiles searches the env files of a directory, which a service may load by itself.
@@ -86,6 +121,7 @@ func (f *Finder) SearchEnvFiles(dir string) {
 		}
 	}
 	f.searchFile(text)
+	f.searchUnmarked(text)
 }
 
 func readSmall(path string) []byte {

@@ -65,7 +65,7 @@ func TestWhatAReplayNeedsIsKept(t *testing.T) {
 		var f Finder
 		f.SearchVariable(v[0], v[1])
 		if found := f.Known(); len(found) > 0 {
-			t.Errorf("a Finder takes %s for the secrets %q", v[0], found)
+			t.Errorf("a Finder takes %s for the secrets %v", v[0], found)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestAFinderKnowsEveryFormOfConfiguration(t *testing.T) {
 		var f Finder
 		f.SearchFile(text)
 		if NewHider(f.Known(), "").Quoted("hunter2-value") != Hidden || f.ForDigest("").Replace("hunter2-value") != Hidden {
-			t.Errorf("the secrets of %s are %q, and for a digest %q", text, f.known, f.stable)
+			t.Errorf("the secrets of %s are %v, and for a digest %v", text, f.known, f.stable)
 		}
 	}
 }
@@ -88,7 +88,7 @@ func TestAFinderKnowsThePasswordsOfCommands(t *testing.T) {
 	var f Finder
 	f.SearchCommand([]string{"mysqladmin", "-phunter2", "ping"})
 	if got := f.Known(); !slices.Equal(got, []Known{{Before: "-p", Value: "hunter2"}}) {
-		t.Errorf("the secrets are %q", got)
+		t.Errorf("the secrets are %v", got)
 	}
 }
 

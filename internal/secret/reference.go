@@ -97,7 +97,7 @@ func isInPath(c byte) bool { return isInWord(c) || c == '.' || c == '/' || c == 
 // nameOf names a secret after what marked it, or else after its place.
 func (s *Sealer) nameOf(at Place, value string) string {
 	for _, k := range s.secrets {
-		if k.Value == value && isName(k.Before) {
+		if k.Value == value && (k.Unmarked || isName(k.Before)) {
 			return strings.ToUpper(k.Before)
 		}
 	}

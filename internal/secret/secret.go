@@ -16,13 +16,18 @@
 //
 // A run searches its plan, its environment, and the variables and files that target.auth names.
 // It searches a program's .env files, its settings with a usual name such as config.yaml, and the
-// files that a variable or an argument names. In a Compose project, it searches the services'
-// variables, commands, build arguments, secrets, env files and mounted files.
+// files that a variable or an argument names. At its end, it searches the project's settings files
+// that were opened, or all of them where it cannot observe that. In a Compose project, it also searches
+// the services' variables, commands, build arguments, secrets, env files and mounted files.
 //
 // A secret is recognised by its form, such as a private key or a password in a URL, or by its name,
 // such as DB_PW or --token. A doubtful name, such as GITHUB_PAT, counts only if the value looks
 // generated: one word of at least 8 characters, with a digit beside a letter or a capital after a
 // small letter. ROUTING_KEY, MAX_TOKENS=4096 and values such as true or ${NAME} are kept.
+//
+// An inherited variable or a line of a settings file needs no such name if its value looks random:
+// it changes three times between letters and digits or to a capital, or once within 16 such characters.
+// A path, a URL, and the name of a build or a machine, such as GITHUB_SHA, are kept.
 //
 // # Where a value is hidden
 //
