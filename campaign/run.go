@@ -65,7 +65,7 @@ type Options struct {
 	// image instead of this machine's present files. With the same plan and noise, it repeats exactly.
 	Replay string
 
-	secrets   []secret.Known // what the world has learned besides the secrets of the plan
+	secrets   []secret.Known // what the run has learned besides the secrets of the plan
 	repeating bool           // the run repeats the fault of another one, and is not repeated itself
 	detour    time.Duration  // the real time of the runs with coarse jumps that this one replaces, or 0
 }
@@ -140,11 +140,11 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 		BuiltinApplication: demands.HasService && !demands.IsUsers,
 	}
 	how, err := runners[o.World](ctx, plan, o, check) // plan.RunsIn refused an unknown world
-	finishSubject()
+	settingsFiles := finishSubject()
 	plan = withTwin(plan, how.setup)
 	run.Setup = how.setup
 	locateDangers(plan, run.Setup)
-	o.secrets = how.secrets
+	o.secrets = append(how.secrets, secretsOf(settingsFiles)...)
 	run.Client, err = clientProgramOf(o.Dir, err)
 	if run.Client != nil && err == nil && !how.interrupted {
 		err = unusableClient(o.Dir, plan, check.Verdict())
@@ -224,7 +224,7 @@ func conclude(o Options, run reports.Run, plan scenarios.Plan, verdict checker.V
 	if story, ok := reports.NewStory(run, verdict, extract.Lines); ok {
 		run.Timeline, run.What = story.Timeline(), story.What
 	}
-	run, verdict = secret.HideIn(hider, run), secret.HideIn(hider, verdict)
+	run, verdict = withoutSecrets(run, hider), secret.HideIn(hider, verdict)
 	if err := writeFaults(dir, withTrueTimes(dir, run.FaultLog)); err != nil {
 		return Result{}, withHarnessError(run, err)
 	}

@@ -18,6 +18,7 @@ import (
 	"pestle/internal/rundir"
 	"pestle/internal/secret"
 	"pestle/internal/worlds"
+	"pestle/reports"
 	"pestle/scenarios"
 )
 
@@ -31,6 +32,25 @@ func hiderOf(plan scenarios.Plan, o Options) *secret.Hider {
 		return nil
 	}
 	return plan.Hider(append(plan.SecretsOfFiles(), o.secrets...)...)
+}
+
+// secretsOf returns the secrets in the files that a run has used.
+func secretsOf(paths []string) []secret.Known {
+	var finder secret.Finder
+	for _, path := range paths {
+		finder.SearchUsedFile(path)
+	}
+	return finder.Known()
+}
+
+// withoutSecrets hides the secrets in a run's description. It keeps what identifies the subject, which
+// gates compare, even if a variable or a file has the same label or digest.
+func withoutSecrets(run reports.Run, hider *secret.Hider) reports.Run {
+	hidden := secret.HideIn(hider, run)
+	if s := run.Subject; s != nil {
+		hidden.Subject.Label, hidden.Subject.Version, hidden.Subject.Parts = s.Label, s.Version, s.Parts
+	}
+	return hidden
 }
 
 // isLeftAlone reports whether a file or directory of a run has no secret, must keep it, or is a

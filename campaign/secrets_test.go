@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pestle/internal/secret"
+	"pestle/reports"
+	"pestle/reports/subject"
 )
 
 func TestAFinishedRunKeepsSecretsOnlyWhereTheyAreNeeded(t *testing.T) {
@@ -33,5 +35,14 @@ func TestAFinishedRunKeepsSecretsOnlyWhereTheyAreNeeded(t *testing.T) {
 		if got, _ := os.ReadFile(filepath.Join(dir, name)); string(got) != text[1] {
 			t.Errorf("%s has %q, want %q", name, got, text[1])
 		}
+	}
+}
+
+func TestHidingKeepsWhatIdentifiesTheSubject(t *testing.T) {
+	const value = "3f9a1c2b4d5e"
+	run := reports.Run{HarnessError: "saw " + value, Subject: &subject.Subject{Label: value, Parts: []subject.Part{{Name: "file app.py", Digest: value}}}}
+	hidden := withoutSecrets(run, secret.NewHider([]secret.Known{{Value: value}}, ""))
+	if changes := hidden.Subject.ChangesSince(*run.Subject); len(changes) > 0 || hidden.HarnessError != "saw REDACTED" {
+		t.Errorf("got the error %q, and the changes %q", hidden.HarnessError, changes)
 	}
 }

@@ -51,6 +51,7 @@ func subjectOf(plan scenarios.Plan, world string, otherSeeds []scenarios.Plan) (
 		s.Version = release
 		return s, nil
 	}
+	s.Setup = setupDigest(plan)
 	if c := plan.Target.Config; c != nil {
 		s.AddParts(subject.Part{Name: c.Name(), Digest: ConfigDigest(c)})
 	}
@@ -66,11 +67,11 @@ func subjectOf(plan scenarios.Plan, world string, otherSeeds []scenarios.Plan) (
 }
 
 // subjectOfRun returns the subject of a run that is about to start. finish adds the files that the
-// run has used since.
-func subjectOfRun(ctx context.Context, plan scenarios.Plan, o Options) (tested *subject.Subject, finish func()) {
+// run has used since, and returns the paths of those with settings.
+func subjectOfRun(ctx context.Context, plan scenarios.Plan, o Options) (tested *subject.Subject, finish func() []string) {
 	if o.Replay != "" { // the files come from that run's image
 		earlier, _ := stored.ReadVerdict(o.Replay) // without a verdict, the subject is not known
-		return earlier.Subject, func() {}
+		return earlier.Subject, func() []string { return SettingsFiles(plan, o.Dir) }
 	}
 	_ = compose.PullImages(ctx, plan, o.Line) // the run tries again, and reports the error
 	s, shared := subjectOf(plan, o.World, nil)
@@ -111,6 +112,38 @@ func settingsOf(t scenarios.Target) (list []string) {
 		}
 	}
 	return list
+}
+
+// setupDigest returns Subject.Setup for a sealed plan.
+func setupDigest(plan scenarios.Plan) string {
+	t := plan.Target
+	setup := []any{t.Flags, t.Image}
+	if t.Existing() {
+		for _, node := range t.Running {
+			setup = append(setup, node.Address)
+		}
+	}
+	for _, w := range workplacesOf(plan) {
+		setup = append(setup, w.commands, w.env)
+	}
+	if p := plan.Workload.Program; p != nil {
+		setup = append(setup, p.Settings)
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", setup)))
+}
+
+// PlansDigest identifies some plans, wherever their files are, and none of their secrets.
+func PlansDigest(plans []scenarios.Plan) string {
+	sum := sha256.New()
+	for _, plan := range plans {
+		plan = plan.Sealed()
+		if d := plan.Target.Description; d != nil {
+			plan.Target.Description = new(*d)
+			plan.Target.Description.Dir = ""
+		}
+		sum.Write([]byte(plan.Hash()))
+	}
+	return fmt.Sprintf("%x", sum.Sum(nil))
 }
 
 // addBrokers adds the release and the program of the brokers.

@@ -14,7 +14,7 @@ import (
 // This file adds the user's own programs to a subject.
 
 // The owners of files, with which the names of their parts start. An application's files have none.
-const systemOwner, clientOwner, brokerOwner, faultOwner = "system ", "client ", "broker ", "fault "
+const systemOwner, clientOwner, brokerOwner, faultOwner = "system ", "client ", "broker ", subject.FaultOwner
 
 // beyondFiles is what a user's program depends on besides the files that are hashed.
 const beyondFiles = "the installed libraries, environment variables, services and files outside the project that your programs use"
@@ -59,16 +59,18 @@ func addPrograms(s *subject.Subject, plan scenarios.Plan) (scans []*programs.Sca
 	return scans
 }
 
-// observePrograms begins to add to a run's subject the files that its programs use.
-func observePrograms(s *subject.Subject, plan scenarios.Plan, o Options, shared []string) (finish func()) {
+// observePrograms begins to add to a run's subject the files that its programs use. finish returns the
+// paths of their settings files.
+func observePrograms(s *subject.Subject, plan scenarios.Plan, o Options, shared []string) (finish func() []string) {
 	places := workplacesOf(plan)
 	if len(places) == 0 {
-		return func() {}
+		return func() []string { return nil }
 	}
 	runDir, _ := filepath.Abs(o.Dir) // the run reports a missing working directory
 	s.Dir, _ = filepath.Rel(runDir, *places[0].dir)
 	var finishers []func()
-	for i, scan := range addPrograms(s, plan) {
+	scans := addPrograms(s, plan)
+	for i, scan := range scans {
 		switch {
 		case plan.Compose != nil && (i > 0 || len(shared) == 0):
 		case plan.Compose != nil || worlds.Has(o.World, worlds.Emulated): // the programs open copies of the files
@@ -80,11 +82,28 @@ func observePrograms(s *subject.Subject, plan scenarios.Plan, o Options, shared 
 			finishers = append(finishers, scan.Observe(runDir))
 		}
 	}
-	return func() {
+	return func() []string {
 		for _, finish := range finishers {
 			finish()
 		}
+		return settingsFilesOf(plan, scans, runDir)
 	}
+}
+
+// SettingsFiles returns the paths of the settings files that a plan's programs may open on this machine,
+// apart from those in a run's directory.
+func SettingsFiles(plan scenarios.Plan, runDir string) []string {
+	return settingsFilesOf(plan, addPrograms(new(subject.Subject), plan), runDir)
+}
+
+func settingsFilesOf(plan scenarios.Plan, scans []*programs.Scan, runDir string) (paths []string) {
+	if plan.Target.Image != "" && plan.Compose != nil { // Pestle has written that project
+		scans = scans[1:]
+	}
+	for _, scan := range scans {
+		paths = append(paths, scan.SettingsFiles(runDir)...)
+	}
+	return paths
 }
 
 // RefreshSubject adds to now, which SubjectOf has returned for the plan, the present state of the

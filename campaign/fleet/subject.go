@@ -40,6 +40,7 @@ func (s Source) subject(settings []string, label string, earlier *subject.Subjec
 	}
 	now := campaign.SubjectOf(plans[0], s.World, plans[1:]...)
 	now.Label = label
+	now.Plans = campaign.PlansDigest(plans)
 	scenario, _ := s.parse(settings) // it has plans, so it is valid
 	now.AddGaps(scenario.Gaps()...)
 	if earlier != nil && !worlds.IsSimulated(s.World) {

@@ -2,38 +2,68 @@ package gate
 
 import (
 	"slices"
-	"strings"
 
 	"pestle/checker"
+	"pestle/internal/worlds"
 )
 
-// This file decides for which configurations of a system a tested hazard counts. A cluster that
+// This file decides for which configurations of a system a run is evidence. A cluster that
 // survives a power loss says nothing about a single node, nor does one setting about another.
 
-// agreesWith reports whether each setting that both scenarios have has a value in common.
-func (p part) agreesWith(o part) bool {
-	ours, theirs := p.tested().Settings, o.tested().Settings
-	for _, setting := range ours {
-		name, _, _ := strings.Cut(setting, "=")
-		hasName := func(other string) bool { return strings.HasPrefix(other, name+"=") }
-		isShared := func(other string) bool { return hasName(other) && slices.Contains(ours, other) }
-		if slices.ContainsFunc(theirs, hasName) && !slices.ContainsFunc(theirs, isShared) {
-			return false
-		}
-	}
-	return true
+// isEvidenceFor reports whether the runs of p tested the configuration of another scenario.
+func (p part) isEvidenceFor(o part) bool {
+	return p.ranProgramsOf(o) && p.tested().HasSettingsOf(o.tested())
 }
 
-// partsWithout returns the scenarios that could meet a hazard, but for whose configuration no run has tested it.
-// It leaves out sweeps, which always have a single node.
+// ranProgramsOf is like isEvidenceFor, but ignores the settings. A simulation runs no real program.
+func (p part) ranProgramsOf(o part) bool {
+	return worlds.IsSimulated(p.World) == worlds.IsSimulated(o.World) && p.tested().HasProgramsOf(o.tested())
+}
+
+// configuration is one way to set up a system, with the scenarios that are evidence for it.
+type configuration struct {
+	suffix string // follows the subject of its checks; "" if the system has no other configuration
+	parts  []part // the last one has exactly this configuration
+}
+
+// configurationsOf returns the distinct configurations of the scenarios in which a run has reached a verdict.
+func configurationsOf(of []part) (list []configuration) {
+	judged := filter(of, func(p part) bool { return p.Runs.Done > p.Runs.HarnessError })
+	for _, same := range groupParts(judged, func(a, b part) bool { return a.isEvidenceFor(b) && b.isEvidenceFor(a) }) {
+		narrower := filter(judged, func(p part) bool {
+			return p.isEvidenceFor(same[0]) && !slices.ContainsFunc(same, func(o part) bool { return o.Scenario == p.Scenario })
+		})
+		list = append(list, configuration{suffix: " for " + same[0].label(), parts: append(narrower, same...)})
+	}
+	if len(list) == 1 {
+		list[0].suffix = ""
+	}
+	return list
+}
+
+// partsWithout returns the scenarios to which a hazard applies, but for whose configuration no run has tested it.
+// If some of them could meet the hazard, it leaves out those that never can.
 func partsWithout(hazard string, of []part) []part {
-	return filter(of, func(p part) bool {
-		own, applies := findHazard(p.evidence.Hazards, hazard)
-		if !applies || own.Limit != "" || p.Files != nil {
-			return false
-		}
-		together, _ := findHazard(sumHazards(filter(of, p.agreesWith)), hazard)
-		return !together.Tested
+	lacking := filter(of, func(p part) bool {
+		_, applies := findHazard(p.evidence.Hazards, hazard)
+		together, _ := findHazard(sumHazards(p.hazardSources(of)), hazard)
+		return applies && !together.Tested
+	})
+	able := filter(lacking, func(p part) bool {
+		own, _ := findHazard(p.evidence.Hazards, hazard)
+		return own.Limit == ""
+	})
+	if len(able) > 0 {
+		return able
+	}
+	return lacking
+}
+
+// hazardSources returns the scenarios whose hazards count for p. A sweep has settings that only make it short,
+// and cannot meet most hazards. So it leaves those to the other scenarios of its programs, which need them all.
+func (p part) hazardSources(of []part) []part {
+	return filter(of, func(o part) bool {
+		return o.isEvidenceFor(p) || p.Files != nil && o.Files == nil && o.ranProgramsOf(p)
 	})
 }
 

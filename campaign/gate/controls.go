@@ -71,8 +71,13 @@ func (g *evaluator) checkControl(k Control, of []part) {
 	switch {
 	case caused >= 0 && !slices.ContainsFunc(of, func(s part) bool { return s.Runs.Failed > 0 && s.old == 0 || s.failedRecently }):
 		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), of[len(of)-1].in.afresh(), "%s, but only in runs older than max_age_days", text)
+	case caused >= 0 && k.ranOtherFile(of, ordinary):
+		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), of[len(of)-1].in.afresh(), "%s, but with another version of the scenario's file than its campaign", text)
+	case caused >= 0 && !slices.ContainsFunc(of, hasRealFailure) && slices.ContainsFunc(g.vouchedBy(k, of), isReal):
+		g.addResult(ruleControl, reports.Inconclusive, k.At, k.subject(), "run the control in the world of the campaign with real processes",
+			"%s, but only in the simulator, which proves nothing about real processes", text)
 	case caused >= 0:
-		g.addResult(ruleControl, reports.Passed, k.At, k.subject(), "", "%s: %s (%s)%s", text, expected[caused].cause, expected[caused].fingerprint, k.doubt(of, ordinary))
+		g.addResult(ruleControl, reports.Passed, k.At, k.subject(), "", "%s: %s (%s)", text, expected[caused].cause, expected[caused].fingerprint)
 		g.warnOfOtherWorlds(k, of)
 	case len(expected) > 0:
 		usual := rateOf(ordinary, expected[0].fingerprint)
@@ -89,35 +94,41 @@ func (g *evaluator) checkControl(k Control, of []part) {
 	}
 }
 
+func isReal(s part) bool         { return !worlds.IsSimulated(s.World) }
+func hasRealFailure(s part) bool { return isReal(s) && s.Runs.Failed > 0 }
+
+// vouchedBy returns the scenarios whose tests a control shows to work: those of its name, or else all of its system.
+func (g *evaluator) vouchedBy(k Control, of []part) []part {
+	if named := filter(g.counted, func(s part) bool { return s.Name == k.Scenario }); len(named) > 0 {
+		return named
+	}
+	return filter(g.counted, func(s part) bool { return s.Target == of[0].Target })
+}
+
 // warnOfOtherWorlds warns of each campaign that a control vouches for, although the control has not
 // failed in that campaign's world. The worlds differ in what their faults can lose.
 func (g *evaluator) warnOfOtherWorlds(k Control, of []part) {
-	vouched := filter(g.counted, func(s part) bool { return s.Name == k.Scenario })
-	if len(vouched) == 0 {
-		vouched = filter(g.counted, func(s part) bool { return s.Target == of[0].Target })
-	}
-	for _, s := range vouched {
+	for _, s := range g.vouchedBy(k, of) {
 		if !slices.ContainsFunc(of, func(c part) bool { return c.World == s.World && c.Runs.Failed > 0 }) {
 			g.warn(s.in, "Warning: the %s did not fail in the world %s, so it may prove nothing about %s.", k.subject(), s.World, s.in.Dir)
 		}
 	}
 }
 
-// doubt returns a clause about an ordinary campaign whose version of the scenario's file no failing control
-// has run, or "". It is only a warning, as for any edit of a scenario, which may have changed just a comment.
-func (k Control) doubt(of, ordinary []part) string {
+// ranOtherFile reports whether an ordinary campaign has a version of the scenario's file that no failing control
+// has run. Two versions that give the same plans are one.
+func (k Control) ranOtherFile(of, ordinary []part) bool {
 	if strings.Contains(k.Set, "target.file=") { // the hash of a scenario includes its system file
-		return ""
+		return false
 	}
-	for _, o := range ordinary {
+	return slices.ContainsFunc(ordinary, func(o part) bool {
 		failedAlike := func(c part) bool {
-			return c.Runs.Failed > 0 && !differ(c.in.origin.texts[c.Name], o.in.origin.texts[o.Name])
+			ours, theirs := c.in.drift[c.Name], o.in.drift[o.Name]
+			isHarmlessEdit := (ours.edited || theirs.edited) && !ours.replanned && !theirs.replanned
+			return c.Runs.Failed > 0 && (isHarmlessEdit || !differ(c.in.origin.texts[c.Name], o.in.origin.texts[o.Name]))
 		}
-		if !slices.ContainsFunc(of, failedAlike) {
-			return ". Warning: " + o.in.Dir + " ran another version of the scenario's file, so this control may prove nothing about it"
-		}
-	}
-	return ""
+		return !slices.ContainsFunc(of, failedAlike)
+	})
 }
 
 // controlCommand returns the command that runs a control. The policy has only the

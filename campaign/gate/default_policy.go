@@ -8,6 +8,7 @@ import (
 
 	"pestle/campaign/result"
 	"pestle/checker"
+	"pestle/internal/gap"
 )
 
 // defaultSeeds is the number of conclusive runs that the default policy requires. That many seeds of
@@ -16,7 +17,8 @@ const defaultSeeds = 4
 
 // DefaultPolicy returns the policy for a gate that is given none. For each system in the campaigns, it
 // requires the properties of their scenarios in four conclusive runs, a conclusive run of each scenario,
-// and all hazards. Its Text is a policy file that decides the same.
+// and all hazards. A quarter of the runs may be inconclusive, besides those that a busy machine spoiled.
+// Its Text is a policy file that decides the same.
 func DefaultPolicy(campaigns []Campaign) (Policy, error) {
 	var kinds []string
 	scenarios := map[string][]result.Scenario{}
@@ -64,8 +66,8 @@ func defaultTarget(kind string, scenarios []result.Scenario) string {
 	if properties == nil { // no run has a verdict, which the gate reports
 		properties = []string{checker.NoDataLoss}
 	}
-	return fmt.Sprintf("{kind: %s, scenarios: [%s], seeds: %d, max_inconclusive: 100%%, hazards: %s, properties: [%s]}",
-		yamlWord(kind), strings.Join(names, ", "), defaultSeeds, allHazards, strings.Join(properties, ", "))
+	return fmt.Sprintf("{kind: %s, scenarios: [%s], seeds: %d, max_inconclusive: 25%%, accept: [%s], hazards: %s, properties: [%s]}",
+		yamlWord(kind), strings.Join(names, ", "), defaultSeeds, gap.BusyMachine, allHazards, strings.Join(properties, ", "))
 }
 
 // yamlWord quotes a name unless YAML reads it as text without quotes.

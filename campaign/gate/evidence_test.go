@@ -270,16 +270,21 @@ func TestPage(t *testing.T) {
 	t.Run("in a browser", func(t *testing.T) { pagetest.Open(t, file) })
 }
 
-func TestAControlOfAnotherScenarioFileGetsAWarning(t *testing.T) {
+func TestAControlOfAnotherScenarioFileIsNoEvidence(t *testing.T) {
 	withFile := func(hash string) func(*Campaign) {
 		return func(c *Campaign) { c.origin.texts = map[string]string{"swarm": hash} }
 	}
-	for hash, want := range map[string]bool{"first": false, "edited": true, "": false} {
-		d := decided(t, policy+control, today, swarm(withFile("first")), swarm(unsafe, loses(1), withFile(hash)))
-		warns := slices.ContainsFunc(d.Results, func(r Result) bool { return strings.Contains(r.Text, "another version of the scenario's file") })
-		if warns != want {
-			t.Errorf("a control of the file %q: warning %t, want %t", hash, warns, want)
-		}
+	samePlans := func(c *Campaign) { c.drift = map[string]drift{"swarm": {edited: true}} }
+	for name, c := range map[string]struct {
+		control Campaign
+		code    int
+	}{
+		"the same file":   {swarm(unsafe, loses(1), withFile("first")), 0},
+		"an unknown file": {swarm(unsafe, loses(1), withFile("")), 0},
+		"the same plans":  {swarm(unsafe, loses(1), withFile("edited"), samePlans), 0},
+		"another file":    {swarm(unsafe, loses(1), withFile("edited")), 3},
+	} {
+		expect(t, name, decided(t, policy+control, today, swarm(withFile("first")), c.control), c.code, "was violated in 1 of 100 runs")
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"pestle/campaign/result"
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/hazards"
@@ -24,9 +23,6 @@ import (
 // allHazards is the value of that key which requires every hazard that applies and has no limit.
 const allHazards = "all"
 
-// wholeSweep is the value that requires every trial of a sweep. allHazards does not include it.
-const wholeSweep = "whole-sweep"
-
 func hazardsKey() form.Key {
 	choices := []string{allHazards, wholeSweep}
 	for _, entry := range hazards.All() {
@@ -34,7 +30,7 @@ func hazardsKey() form.Key {
 	}
 	return form.Key{
 		Path: "targets[].hazards", Shape: form.Drawn, Choices: choices, Default: allHazards,
-		About: "the hazards that the conclusive runs must have tested: a list of names, or all. all leaves out only those that the world can never produce, and those that the vendor disclaims even for its recommended durable setup. whole-sweep requires a sweep with a result for every trial that files.skip does not leave out; all does not include it",
+		About: "the hazards that the conclusive runs must have tested: a list of names, or all. all leaves out only those that the world can never produce, and those that the vendor disclaims even for its recommended durable setup. whole-sweep also requires that the campaigns include a sweep",
 	}
 }
 
@@ -108,26 +104,6 @@ func (g *evaluator) checkHazards(t Target, of []part) {
 	}
 }
 
-// checkWholeSweep requires a sweep, and a result for each trial of all sweeps.
-func (g *evaluator) checkWholeSweep(t Target, of []part) {
-	item := t.Kind + " hazard " + wholeSweep
-	tried, trials := countTrials(of)
-	if trials == 0 {
-		g.addResult(ruleHazard, reports.Inconclusive, t.At, item, "run a scenario with faults: files", "no campaign has the trials of a sweep")
-		return
-	}
-	g.check(tried >= trials, ruleHazard, reports.Inconclusive, t.At, item, "run the sweep without --seeds, --budget and files.only", "%s ran", result.TrialShare(tried, trials))
-}
-
-// countTrials adds up the trials of the sweeps among some scenarios; see result.FileSweep.Tried.
-func countTrials(of []part) (tried, trials int64) {
-	for _, s := range of {
-		own, all := s.Files.Tried()
-		tried, trials = tried+own, trials+all
-	}
-	return tried, trials
-}
-
 func (t Target) requires(h checker.Hazard) bool {
 	return slices.Contains(t.Hazards, h.Name) || h.Limit == "" && slices.Contains(t.Hazards, allHazards)
 }
@@ -164,8 +140,9 @@ func (g *evaluator) reportUntested(t Target, untested reports.Hazards, of []part
 }
 
 func describeUntested(h checker.Hazard, of []part) string {
-	if anywhere, _ := findHazard(sumHazards(of), h.Name); anywhere.Tested {
-		return "not tested for " + partsWithout(h.Name, of)[0].label() + ". Only runs with other settings of the system have tested it."
+	anywhere, _ := findHazard(sumHazards(of), h.Name)
+	if lacking := partsWithout(h.Name, of); anywhere.Tested && len(lacking) > 0 {
+		return "not tested for " + lacking[0].label() + ". The runs that tested it had another program, release, configuration or world."
 	}
 	if h.Status == checker.HazardSuspected {
 		return "suspected in an allowed finding, which is no test. " + reports.HazardGap(h).Sentence()

@@ -9,7 +9,6 @@ import (
 	"pestle/campaign/result"
 	"pestle/checker"
 	"pestle/reports"
-	"pestle/reports/subject"
 )
 
 func withHazards(list ...checker.Hazard) func(*result.Record) {
@@ -55,20 +54,6 @@ func TestAPolicyRequiresHazards(t *testing.T) {
 	}
 }
 
-func TestAHazardCountsOnlyForItsConfiguration(t *testing.T) {
-	with := func(name string, lease checker.Hazard, settings ...string) Campaign {
-		c := campaignOf(runs(4, reports.Passed, withHazards(crashTested, lease)))
-		c.Dir, c.Scenarios[0].Name = name, name
-		c.Scenarios[0].Subject = &subject.Subject{System: "pestle", Settings: settings}
-		return c
-	}
-	cluster := with("cluster", leaseTested, "durability=fsync", "nodes=3")
-	policy := targetWith("seeds: 1")
-	expect(t, "other settings", decided(t, policy, today, cluster, with("single", leaseUntested, "nodes=1")), 3, "not tested for single in sim")
-	expect(t, "the same settings", decided(t, policy, today, cluster, with("same", leaseUntested, "nodes=3")), 0, "2 required hazards tested")
-	expect(t, "drawn settings", decided(t, policy, today, cluster, with("drawn", leaseUntested, "nodes=1", "nodes=3")), 0, "2 required hazards tested")
-}
-
 func TestAnUntestedHazardComesWithItsCommand(t *testing.T) {
 	c := campaignOf(runs(4, reports.Passed, withHazards(crashTested, syncUnpermitted)))
 	c.Settings = []string{"target.nodes=3", "compose.allow=[]"}
@@ -108,10 +93,27 @@ func TestAPolicyRequiresAWholeSweep(t *testing.T) {
 		{"every trial ran", "[all, whole-sweep]", sweep(5509, 0), 0, "5,509 of 5,509 trials"},
 		{"the others are skipped", "whole-sweep", sweep(5500, 9), 0, "5,500 of 5,500 trials"},
 		{"a few ran", "[all, whole-sweep]", sweep(5, 0), 3, "5 of 5,509 trials"},
-		{"all does not include it", "all", sweep(5, 0), 0, "1 required hazard tested"},
+		{"the policy does not ask for a sweep", "all", sweep(5, 0), 3, "Only 5 of 5,509 trials"},
+		{"it accepts a part", "all, accept: [file-points]", sweep(5, 0), 0, "The policy accepts this."},
+		{"only skipped trials are missing", "all", sweep(5500, 9), 0, "1 required hazard tested"},
 		{"there is no sweep", "whole-sweep", campaignOf(runs(10, reports.Passed, withHazards(crashTested))), 3, "no campaign has the trials of a sweep"},
 	} {
 		expect(t, c.name, decided(t, targetWith("seeds: 1, hazards: "+c.hazards), today, c.campaign), c.code, c.text)
+	}
+}
+
+func TestATrialCountsOnceAmongTheCampaignsOfASweep(t *testing.T) {
+	with := func(names ...string) part {
+		c := &Campaign{Campaign: result.Campaign{Seeds: 10}}
+		for _, name := range names {
+			c.records = append(c.records, result.Record{Outcome: reports.Passed, FileTrial: &reports.FileTrial{Name: name}})
+		}
+		return part{in: c, Scenario: &result.Scenario{Files: &result.FileSweep{Cells: []result.FileCell{{Trials: 4, Passed: 2}}}}}
+	}
+	for want, other := range map[int64]part{4: with("", "c", "d"), 3: with("", "b", "c")} {
+		if tried, trials := countTrials([]part{with("", "a", "b"), other}); tried != want || trials != 4 {
+			t.Errorf("got %d of %d trials, want %d of 4", tried, trials, want)
+		}
 	}
 }
 
@@ -134,12 +136,16 @@ func TestEveryFormatHasTheHazards(t *testing.T) {
 	}
 }
 
-func TestAControlOfAnotherWorldGetsAWarning(t *testing.T) {
-	for world, warns := range map[string]bool{"sim": false, "process": true} {
-		ordinary := swarm(func(c *Campaign) { c.Scenarios[0].World = world })
-		d := decided(t, policy+control, today, ordinary, swarm(unsafe, loses(50)))
-		if got := strings.Contains(d.Campaigns[0].Warning, "did not fail in the world"); got != warns {
-			t.Errorf("a simulated control beside a campaign in %s: the warning is %q", world, d.Campaigns[0].Warning)
+func TestASimulatedControlProvesNothingAboutRealProcesses(t *testing.T) {
+	in := func(world string) func(*Campaign) { return func(c *Campaign) { c.Scenarios[0].World = world } }
+	for _, c := range []struct {
+		ordinary, control string
+		code              int
+		warns             bool
+	}{{"sim", "sim", 0, false}, {"process", "sim", 3, false}, {"process", "docker", 0, true}} {
+		d := decided(t, policy+control, today, swarm(in(c.ordinary)), swarm(in(c.control), unsafe, loses(50)))
+		if warns := strings.Contains(d.Campaigns[0].Warning, "did not fail in the world"); d.ExitCode != c.code || warns != c.warns {
+			t.Errorf("a control in %s beside a campaign in %s: %s; the warning is %q", c.control, c.ordinary, d.Reason, d.Campaigns[0].Warning)
 		}
 	}
 }

@@ -120,9 +120,6 @@ func (d Decision) reservations() (text string) {
 	if n := len(d.warnings()); n > 0 {
 		text += ", with " + format.Counted(int64(n), "warning")
 	}
-	if d.Outdated {
-		text += ", but a scenario has changed since"
-	}
 	return text
 }
 

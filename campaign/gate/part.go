@@ -19,6 +19,7 @@ type part struct {
 	failedRecently bool  // one of the other runs failed
 
 	oldInconclusive int64 // inconclusive runs that are older than the policy allows
+	busy            int64 // the other inconclusive runs, if a busy machine was their reason
 }
 
 // sameAs reports whether two campaigns ran the same scenario in the same way.

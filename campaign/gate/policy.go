@@ -116,7 +116,7 @@ func Keys() form.Table {
 		{Path: "targets[].scenarios", Shape: form.Slugs, Hi: 1000, About: "names of the scenarios that must each have a recent conclusive run"},
 		hazardsKey(),
 		acceptKey(),
-		{Path: "targets[].seeds", Shape: form.Number, Lo: 1, Hi: million, Default: "100", About: "minimum number of conclusive runs that checked each of these properties"},
+		{Path: "targets[].seeds", Shape: form.Number, Lo: 1, Hi: million, Default: "100", About: "minimum number of conclusive runs that checked each of these properties; like acks, faults and hazards, it applies to each configuration of the system"},
 		{Path: "targets[].max_inconclusive", Shape: form.Percent, Lo: 0, Hi: permille, Default: "10%", About: "maximum share of inconclusive runs in each scenario; such runs never count towards a minimum"},
 		{Path: "targets[].acks", Shape: form.Number, Lo: 0, Hi: million * million, Default: "0", About: "minimum number of acknowledged messages, summed over the conclusive runs"},
 		{Path: "targets[].faults", Shape: form.List, Lo: 1, Hi: 100, About: "kinds of fault that the runs must have injected successfully for the gate to pass"},

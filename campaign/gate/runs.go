@@ -9,6 +9,7 @@ import (
 	"pestle/campaign/result"
 	"pestle/campaign/stored"
 	"pestle/internal/format"
+	"pestle/internal/gap"
 	"pestle/internal/worlds"
 	"pestle/reports"
 )
@@ -29,6 +30,8 @@ func (g *evaluator) newPart(c *Campaign, s *result.Scenario, seen map[string]boo
 		case r.Outcome == reports.Inconclusive:
 			if old {
 				p.oldInconclusive++
+			} else if slices.ContainsFunc(r.Missing, gap.BlamesMachine) {
+				p.busy++
 			}
 		case old:
 			p.old++

@@ -26,6 +26,7 @@ const changedSubject = "changed-subject"
 // drift is how the files on the gate's machine differ from those that a scenario ran with.
 type drift struct {
 	edited            bool // the scenario's file differs
+	replanned         bool // it gives other plans or none, or the campaign has not recorded its plans
 	unchecked         bool // this machine cannot load the scenario
 	certain, possible subject.Changes
 	unknown           []string // parts that cannot be compared
@@ -35,12 +36,17 @@ type drift struct {
 // nothing is built or installed, so what is missing proves little, and what is installed nothing.
 func (c *Campaign) driftOf(s result.Scenario, local Machine) (d drift) {
 	hash, now := local.Present(s, c.Settings)
-	d.edited, d.unchecked = differ(hash, c.origin.texts[s.Name]), now == nil && s.RecordsSubject()
-	if now == nil || !s.RecordsSubject() {
-		return d
+	d.edited = differ(hash, c.origin.texts[s.Name])
+	d.unchecked = now == nil && !d.edited && s.RecordsSubject()
+	canCompare := now != nil && s.RecordsSubject()
+	if d.edited { // otherwise only the machine or the build of Pestle can have changed the plans
+		if canCompare {
+			d.certain = now.SettingsChangedSince(*s.Subject)
+		}
+		d.replanned = !canCompare || now.Plans != s.Subject.Plans
 	}
-	if d.edited { // otherwise only the machine or the build of Pestle can have changed the settings
-		d.certain = now.SettingsChangedSince(*s.Subject)
+	if !canCompare {
+		return d
 	}
 	now.Label = s.Subject.Label
 	for _, p := range s.Subject.Parts {
@@ -110,7 +116,7 @@ func (g *evaluator) checkSubjects() {
 			})
 		}
 		for i, s := range of {
-			g.checkUnmixed(s, of[:i])
+			g.checkUnmixed(t, s, of[:i])
 			g.checkDrift(t, s)
 		}
 		g.checkGaps(t, of)
@@ -133,11 +139,11 @@ func (g *evaluator) require(of []part, at, item, wanted, next string, has func(s
 	}
 }
 
-// checkUnmixed fails if runs of different subjects would be added up. Different scenarios may
+// checkUnmixed fails if the campaigns disagree on what is to be released. Different scenarios may
 // choose different versions and programs, but not different contents of one file.
-func (g *evaluator) checkUnmixed(s part, earlier []part) {
+func (g *evaluator) checkUnmixed(t Target, s part, earlier []part) {
 	if version := s.tested().Version; strings.Contains(version, result.VersionSeparator) {
-		g.warn(s.in, "%s mixes runs of %s %s.", s.in.Dir, s.Target, version)
+		g.blockUnlessAccepted(t, changedSubject, ruleSubject, s.Name+" releases in "+s.in.Dir, s.in.afresh(), "The campaign mixes runs of "+s.Target+" "+version+".")
 	}
 	for _, o := range earlier {
 		changes := g.withoutPolicy(s.tested().ChangesSince(o.tested()))
@@ -147,13 +153,10 @@ func (g *evaluator) checkUnmixed(s part, earlier []part) {
 				return !c.Modified() || c.Installed || c.Name != subject.LabelChange && filepath.Dir(s.File) != filepath.Dir(o.File)
 			})
 		}
-		switch {
-		case len(changes) > 0:
+		if len(changes) > 0 {
 			g.addResult(ruleSubject, reports.Failed, "", s.Name+" in "+s.in.Dir, "leave out the campaign of the subject that you do not release",
 				"it tested another subject than %s in %s: %s", o.Name, o.in.Dir, changes)
 			return
-		case recorded && differ(s.tested().Version, o.tested().Version):
-			g.warn(s.in, "The runs of %s and %s are added up.", o.tested().Release(), s.tested().Release())
 		}
 	}
 }
@@ -162,10 +165,7 @@ func (g *evaluator) checkUnmixed(s part, earlier []part) {
 func (g *evaluator) checkDrift(t Target, s part) {
 	d := s.in.drift[s.Name]
 	d.certain = g.withoutPolicy(d.certain)
-	if d.edited {
-		g.outdated = true
-		g.warn(s.in, "Warning: %s has changed since %s ran it.", s.File, s.in.Dir)
-	}
+	g.outdated = g.outdated || d.edited
 	if d.unchecked {
 		g.warn(s.in, "Pestle cannot tell whether the subject has changed since, because it cannot load the scenario %s from %s here.", s.Name, s.File)
 	}
@@ -175,9 +175,12 @@ func (g *evaluator) checkDrift(t Target, s part) {
 	if len(d.possible) > 0 {
 		g.warn(s.in, "Compared with %s, on this machine %s.", s.in.Dir, d.possible)
 	}
-	if len(d.certain) > 0 {
-		g.blockUnlessAccepted(t, changedSubject, ruleSubject, s.Name+" since "+s.in.Dir, s.in.afresh(),
-			"The subject has changed since the campaign: "+d.certain.String()+".")
+	item := s.Name + " since " + s.in.Dir
+	switch {
+	case len(d.certain) > 0:
+		g.blockUnlessAccepted(t, changedSubject, ruleSubject, item, s.in.afresh(), "The subject has changed since the campaign: "+d.certain.String()+".")
+	case d.replanned:
+		g.blockUnlessAccepted(t, changedSubject, ruleSubject, item, s.in.afresh(), "The scenario "+s.File+" has changed since the campaign.")
 	}
 }
 

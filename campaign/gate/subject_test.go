@@ -126,9 +126,10 @@ func TestAModuleThatChangedAfterTheCampaignBlocksTheGate(t *testing.T) {
 	}
 }
 
-func TestAnEditedScenarioBlocksTheGateIfItsSubjectDiffers(t *testing.T) {
+func TestAnEditedScenarioBlocksTheGateIfItsPlansDiffer(t *testing.T) {
 	t.Chdir(t.TempDir())
-	const original = "name: orders\ntarget: {kind: nats, nodes: 3, version: 2.11.98}\n"
+	const original = "name: orders\ntarget: {kind: nats, nodes: 3, version: 2.11.98}\nfaults: [{kind: kill, target: broker, for: 1s}]\n" +
+		"application: {command: [sh, -c, serve], env: {MODE: safe}, effects: {command: ['true']}}\n"
 	write := func(text string) {
 		if err := os.WriteFile("orders.yaml", []byte(text), 0o644); err != nil {
 			t.Fatal(err)
@@ -146,12 +147,21 @@ func TestAnEditedScenarioBlocksTheGateIfItsSubjectDiffers(t *testing.T) {
 			t.Errorf("want exit code %d and %q, got %d: %s", code, text, d.ExitCode, got)
 		}
 	}
-	write(original + "# a comment\n")
-	want(0, "a scenario has changed")
+	write(original + "about: Words for people. # a comment\n")
+	want(0, "checks passed")
+	for _, edit := range [][2]string{{"MODE: safe", "MODE: fast"}, {"serve", "work"}, {"for: 1s", "for: 2s"}, {"name: orders", "name: other"}, {"faults:", "mistake:"}} {
+		write(strings.Replace(original, edit[0], edit[1], 1))
+		want(3, "orders.yaml has changed since the campaign")
+	}
 	write(strings.Replace(original, "nodes: 3", "nodes: 1", 1))
 	want(3, "the setting nodes changed")
 	write(strings.Replace(original, "98", "99", 1))
 	want(3, "from 2.11.98 to 2.11.99")
+	c.Scenarios[0].Subject.Plans = "" // as in release 0.10.0
+	write(original)
+	want(0, "checks passed")
+	write(original + "# a comment\n")
+	want(3, "orders.yaml has changed since the campaign")
 	t.Chdir(t.TempDir())
 	want(0, "cannot tell whether the subject has changed")
 }

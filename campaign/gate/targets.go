@@ -7,6 +7,7 @@ import (
 
 	"pestle/campaign/result"
 	"pestle/internal/format"
+	"pestle/internal/gap"
 	"pestle/internal/rate"
 	"pestle/reports"
 )
@@ -24,14 +25,12 @@ func (g *evaluator) checkTargets() {
 			continue
 		}
 		g.checkInconclusive(t, of)
-		counted, others := countRuns(of)
-		g.check(counted >= t.Seeds, ruleSeeds, reports.Inconclusive, t.At, t.Kind, moreSeeds(of, t.Seeds-counted),
-			"%s (minimum %s)%s", format.Counted(counted, "conclusive run"), format.Number(t.Seeds), others)
-		for _, slug := range t.Properties {
-			g.checkProperty(t, slug, of, max(1, min(counted, t.Seeds)))
+		g.checkApplicable(t, of)
+		for _, c := range configurationsOf(of) {
+			g.checkMinimums(t, c)
 		}
 		g.checkHazards(t, of)
-		g.checkExposure(t, of)
+		g.checkSweeps(t, of)
 		g.checkLimits(t, of)
 	}
 	for _, s := range g.counted {
@@ -40,6 +39,30 @@ func (g *evaluator) checkTargets() {
 				"the scenario tests %q, but the policy has no target of that kind", s.Target)
 		}
 		g.checkHarness(s)
+	}
+}
+
+// checkMinimums checks that one configuration of a system has enough runs, messages and faults.
+func (g *evaluator) checkMinimums(t Target, c configuration) {
+	first := len(g.results)
+	counted, others := countRuns(c.parts)
+	g.check(counted >= t.Seeds, ruleSeeds, reports.Inconclusive, t.At, t.Kind, moreSeeds(c.parts, t.Seeds-counted),
+		"%s (minimum %s)%s", format.Counted(counted, "conclusive run"), format.Number(t.Seeds), others)
+	for _, slug := range t.Properties {
+		g.checkProperty(t, slug, c.parts, max(1, min(counted, t.Seeds)))
+	}
+	g.checkExposure(t, c.parts)
+	for i := first; i < len(g.results); i++ {
+		g.results[i].Subject += c.suffix
+	}
+}
+
+// checkApplicable reports the required properties that apply to no run.
+func (g *evaluator) checkApplicable(t Target, of []part) {
+	for _, slug := range t.Properties {
+		if !slices.ContainsFunc(of, func(s part) bool { return s.Property(slug).Applicable() }) {
+			g.addResult(ruleEvaluated, reports.Failed, t.At, t.Kind+" "+slug, "remove the property from the policy, or run a scenario to which it applies", "the property was not applicable in any run")
+		}
 	}
 }
 
@@ -84,9 +107,21 @@ func (g *evaluator) checkInconclusive(t Target, of []part) {
 		if example.repeatsOnResume(reports.Inconclusive) {
 			next = "the machine lacked CPU time; when it has more, resume the campaign, which repeats these runs: " + example.in.Command
 		}
-		g.check(runs.Inconclusive*permille <= t.MaxInconclusive*judged, ruleInconclusive, reports.Inconclusive, t.At, s.label(), next,
-			"inconclusive in %s of %s (limit %s)%s", format.Number(runs.Inconclusive), format.Counted(judged, "run"), format.Share(limit), why)
+		counted := runs.Inconclusive
+		if busy := countBusy(same); busy > 0 && slices.Contains(t.Accept, gap.BusyMachine) {
+			counted -= busy
+			why = "; not counted: " + format.Counted(busy, "run") + " on a busy machine" + why
+		}
+		g.check(counted*permille <= t.MaxInconclusive*judged, ruleInconclusive, reports.Inconclusive, t.At, s.label(), next,
+			"inconclusive in %s of %s (limit %s)%s", format.Number(counted), format.Counted(judged, "run"), format.Share(limit), why)
 	}
+}
+
+func countBusy(parts []part) (runs int64) {
+	for _, s := range parts {
+		runs += s.busy
+	}
+	return runs
 }
 
 // checkProperty requires a minimum number of conclusive runs that checked a property.
@@ -106,8 +141,7 @@ func (g *evaluator) checkProperty(t Target, slug string, of []part, wanted int64
 			}
 		}
 	}
-	if applicable == 0 {
-		g.addResult(ruleEvaluated, reports.Failed, t.At, subject, "remove the property from the policy, or run a scenario to which it applies", "the property was not applicable in any run")
+	if applicable == 0 { // it is a property of another configuration, or checkApplicable reports it
 		return
 	}
 	text := fmt.Sprintf("checked in %s (minimum %s)", format.Counted(checked, "run"), format.Number(wanted))

@@ -148,12 +148,15 @@ func TrialShare(tried, of int64) string {
 	return format.Number(tried) + " of " + format.Counted(of, "trial")
 }
 
+// UntriedPoints is the name of the gap of a sweep that lacks the results of some trials.
+const UntriedPoints = "file-points"
+
 // gaps returns what the sweep has not covered.
 func (s *FileSweep) gaps() (gaps []subject.Gap) {
 	total := s.Total()
 	of := " of " + format.Counted(total.Trials, "trial")
 	if n := total.NotTried(); n > 0 {
-		gaps = append(gaps, gap.New(gap.Partial, "file-points", "There is no result for "+format.Number(n)+of+".").WithSwitch("run without --seeds, --budget, files.only and files.skip"))
+		gaps = append(gaps, gap.New(gap.Partial, UntriedPoints, "There is no result for "+format.Number(n)+of+".").WithSwitch("run without --seeds, --budget, files.only and files.skip"))
 	}
 	if s.Unlearned > 0 {
 		gaps = append(gaps, gap.New(gap.Partial, "unlearned-points", format.UpperFirst(s.Doubt())+"."))

@@ -31,17 +31,21 @@ func gateCommand() *cobra.Command {
 		Long: `Gate decides from finished campaigns whether a release may ship. It runs no tests.
 
 Without --policy, it requires the runs' properties in four conclusive runs, which
-together test every hazard that applies (see docs/reference/checks.md). It prints
+together test every hazard that applies (see docs/reference/checks.md). At most a
+quarter of the runs may be inconclusive, apart from those on a busy machine. It prints
 that policy, so that you can start your own from it. A policy can also set minimum
 numbers of runs, messages and faults, time limits, controls (unsafe configurations
 that must fail), and allow known findings for a time.
+
+A run counts only for the program, release, settings and number of nodes that it
+tested. A simulated run never counts for real processes.
 
 An inconclusive run is no evidence, and neither is a campaign that has not finished
 or lacks a shard. The gate ignores history.db among its arguments, so campaigns/* works.
 
 A hazard or a standard fault that no run has tested blocks the gate until you run
-the command that it prints, or the policy accepts that gap by name. So does a program
-that has changed since its campaign.
+the command that it prints, or the policy accepts that gap by name. So does a part of
+a sweep, and a program or a scenario that has changed since its campaign.
 
 --out writes gate.html, gate.json, junit.xml, gate.sarif and summary.md (for a pull
 request) to a directory. The decision is also recorded in the history.db next to the

@@ -10,3 +10,9 @@ const BusyMachine = "busy-machine"
 func IsAboutLoad(reason string) bool {
 	return strings.Contains(reason, "the warm-up never ended") || strings.Contains(reason, "use a less loaded machine")
 }
+
+// BlamesMachine reports whether the reason for an inconclusive run is a measured lack of CPU time. It
+// is false for a reason that only suggests another machine among other remedies.
+func BlamesMachine(reason string) bool {
+	return strings.Contains(reason, "; use a less loaded machine")
+}

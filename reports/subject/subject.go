@@ -27,6 +27,12 @@ type Subject struct {
 	Parts    []Part   `json:"parts,omitempty"`    // sorted by name
 	Gaps     []Gap    `json:"not_tested,omitempty"`
 
+	// Setup is a digest of how the programs under test are started or reached: their commands, flags,
+	// variables and addresses. It is missing in the files of release 0.10.0 and earlier.
+	Setup string `json:"setup,omitempty"`
+	// Plans is a digest of the plans of seeds 1 to 20. Only a campaign has it, from release 0.11.0 on.
+	Plans string `json:"plans,omitempty"`
+
 	// Dir is the path from a run's directory to the one in which the user's programs ran.
 	Dir string `json:"dir,omitempty"`
 

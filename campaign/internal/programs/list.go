@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/internal/secret"
 	"pestle/reports/subject"
 )
 
@@ -37,12 +38,31 @@ func (s *Scan) AddListed(runDir string) {
 		files = slices.DeleteFunc(slices.Clone(files), func(path string) bool { return !s.isAtTop(path) })
 	}
 	for _, path := range files {
-		if part, _, ok := s.hash(path); ok {
-			part.Observed = true
-			s.subject.AddParts(part)
-		}
+		s.addObserved(path)
 	}
 	s.addSets(files)
+}
+
+// addObserved adds a file that no command names.
+func (s *Scan) addObserved(path string) {
+	part, _, ok := s.hash(path)
+	if ok {
+		part.Observed = true
+		s.subject.AddParts(part)
+	}
+}
+
+// SettingsFiles returns the paths of the files with settings that a run in runDir has opened. If that
+// was not observed, it returns those that are nearest to the top of the project.
+func (s *Scan) SettingsFiles(runDir string) []string {
+	files := s.opened
+	if files == nil {
+		t, _ := s.walk(runDir) // some files are better than none
+		files = t.files
+	}
+	files = slices.DeleteFunc(slices.Clone(files), func(path string) bool { return !secret.MayHoldSettings(path) })
+	slices.SortStableFunc(files, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
+	return files[:min(len(files), maxParts)]
 }
 
 // isAtTop reports whether a file is directly in the project's or the commands' directory.
@@ -58,7 +78,7 @@ func (s *Scan) fold(files []string) []subject.Part {
 			continue
 		}
 		file, _, ok := s.hash(path)
-		if !ok {
+		if !ok || strings.HasPrefix(file.Name, s.owner+settingsKind) { // stored groups lack the private files
 			continue
 		}
 		inside, _ := filepath.Rel(s.project.root, path) // both are absolute

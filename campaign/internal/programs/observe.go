@@ -34,6 +34,11 @@ func (s *Scan) Observe(runDir string) (finish func()) {
 		if !complete || installedFromSource || o.addInputs() || s.cachesElsewhere {
 			s.AddListed(runDir)
 		}
+		opened := slices.Sorted(maps.Keys(o.opened))
+		s.addLockFiles(opened)
+		if complete {
+			s.opened = append([]string{}, opened...)
+		}
 	}
 }
 

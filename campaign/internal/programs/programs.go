@@ -1,6 +1,6 @@
 // Package programs finds and hashes the files that decide what a user's commands do. The evidence
 // is the files that a command names, and the files of its project that are opened during a run.
-// Where those cannot be observed, it is git's list of files. It never reads a private file.
+// Where those cannot be observed, it is git's list of files. No digest covers a secret of a private file.
 //
 //	scan := programs.NewScan(&s, application.Dir, "", secrets)
 //	scan.AddCommands(application.Env, application.Command, application.List)
@@ -25,10 +25,11 @@ import (
 
 // The kinds of parts, each of which follows the owner in a part's name.
 const (
-	fileKind    = "file "
-	groupKind   = "files in "
-	setKind     = "the set of files "
-	programKind = "program "
+	fileKind     = "file "
+	groupKind    = "files in "
+	settingsKind = "the settings in "
+	setKind      = "the set of files "
+	programKind  = "program "
 )
 
 // Scan adds the files of the commands of one working directory to a subject.
@@ -42,6 +43,7 @@ type Scan struct {
 	project *project
 	named   []string // paths of the user's files and directories that the commands name
 	beside  []string // directories that the commands reach by relative paths
+	opened  []string // paths of the files that a run has opened; nil if they are not known
 
 	cachesElsewhere bool // Python runs compiled modules from a directory that is not watched
 }
@@ -151,7 +153,12 @@ func (s *Scan) hash(path string) (subject.Part, content, bool) {
 	if err != nil || !info.Mode().IsRegular() || isPestle(info) {
 		return subject.Part{}, content{}, false
 	}
-	if s.isPrivate(path, info) {
+	isPrivate := s.isPrivate(path, info)
+	if isPrivate && secret.IsSettingsFile(path) && !s.isCredential(info) {
+		part := subject.Part{Name: s.owner + settingsKind + s.nameOf(path), Digest: secret.SettingsDigest(path), Writable: !s.project.tracks(path), Observed: true}
+		return part, content{}, true
+	}
+	if isPrivate {
 		s.subject.AddUnverified("private files (" + s.nameOf(path) + ")")
 		return subject.Part{}, content{}, false
 	}
@@ -168,7 +175,7 @@ var sourceCode = regexp.MustCompile(`(?i)\.(py|[cm]?js|ts|rb|php|sh|go|java|clas
 // isPrivate reports whether a file may hold a secret, whose digest could be reversed by guessing.
 func (s *Scan) isPrivate(path string, info os.FileInfo) bool {
 	const guessable = 256 // bytes
-	if slices.ContainsFunc(s.secrets, func(other string) bool { return isSameFile(info, other) }) {
+	if s.isCredential(info) {
 		return true
 	}
 	short := info.Size() <= guessable
@@ -180,6 +187,10 @@ func (s *Scan) isPrivate(path string, info os.FileInfo) bool {
 	}
 	ownerOnly := info.Mode()&0o144 == 0 && short
 	return ownerOnly || secret.IsFileName(info.Name())
+}
+
+func (s *Scan) isCredential(info os.FileInfo) bool {
+	return slices.ContainsFunc(s.secrets, func(other string) bool { return isSameFile(info, other) })
 }
 
 // isPestle reports whether a file is this program, or takes its output or that of its parent.
@@ -221,7 +232,11 @@ func (s *Scan) Refresh(earlier []subject.Part) {
 		file, isFile := FileOf(p, s.owner)
 		program, isProgram := strings.CutPrefix(p.Name, programKind)
 		set, isSet := strings.CutPrefix(p.Name, s.owner+setKind)
+		settings, isSettings := strings.CutPrefix(p.Name, s.owner+settingsKind)
 		switch {
+		case isSettings:
+			p.Digest = secret.SettingsDigest(s.resolve(settings))
+			s.subject.AddParts(p)
 		case isSet:
 			p.Digest = digestOfNames(membersOf(s.resolve(set)))
 			s.subject.AddParts(p)

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -221,5 +222,48 @@ func TestTheCampaignsOutputIsNoPartOfTheSubject(t *testing.T) {
 	}
 	if strings.Contains(string(printed), "campaign.log") {
 		t.Errorf("the subject has the log:\n%s", printed)
+	}
+}
+
+func TestLockFilesCountAlthoughNoRunOpensThem(t *testing.T) {
+	dir := newCheckout(t)
+	counts := map[string]bool{"uv.lock": true, "requirements/prod.txt": true, "../package-lock.json": true, "../lib/poetry.lock": true, "../other/uv.lock": false, "store.lock": false}
+	for name := range counts {
+		write(t, filepath.Join(dir, name), "old")
+	}
+	before := observe(t, dir, service)
+	for name, want := range counts {
+		if changes := changesAfter(t, dir, "echo new >"+name, before); (changes != "") != want {
+			t.Errorf("an edit of %s gives the changes %q", name, changes)
+		}
+		write(t, filepath.Join(dir, name), "old")
+	}
+}
+
+func TestAPrivateSettingsFileCountsWithoutItsSecrets(t *testing.T) {
+	dir := newCheckout(t)
+	write(t, filepath.Join(dir, ".env"), "DB_PASSWORD=sesame\nMODE=safe\n")
+	before := observe(t, dir, "cat .env")
+	for text, want := range map[string]string{"DB_PASSWORD=another\nMODE=safe\n": "", "DB_PASSWORD=sesame\nMODE=fast\n": "the settings in .env changed"} {
+		if got := changesAfter(t, dir, "printf '"+text+"' >.env", before); got != want {
+			t.Errorf("with %q, got the changes %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestSettingsFilesAreThoseThatTheRunOpened(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("opened files are observed on Linux")
+	}
+	dir := newCheckout(t)
+	scan := NewScan(new(subject.Subject), dir, "", nil)
+	if all := scan.SettingsFiles(""); !slices.Contains(all, filepath.Join(dir, "config.yaml")) {
+		t.Errorf("without an observation, got %q", all)
+	}
+	finish := scan.Observe("")
+	execute(t, dir, "cat main.sh rules/plan.json db-password")
+	finish()
+	if got, want := scan.SettingsFiles(""), []string{filepath.Join(dir, "db-password"), filepath.Join(dir, "rules/plan.json")}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -33,7 +33,12 @@ func (r *release) checkSweep(t *testing.T) {
 	}
 	dir := r.unpack(t, storedPart)
 	makeRecent(t, filepath.Join(dir, sweepCampaign))
-	r.runGreenGate(t, dir, "gate --policy sweep-gate.yaml "+sweepCampaign)
+	// Only three trials have run, and the built-in scenario may have changed since.
+	const policy = "targets: [{kind: pestle, seeds: 3, accept: [file-points, changed-subject], properties: [no-data-loss, no-data-corruption, comes-back]}]"
+	if err := writeFile(filepath.Join(dir, "part-gate.yaml"), []byte(policy)); err != nil {
+		t.Fatal(err)
+	}
+	r.runGreenGate(t, dir, "gate --policy part-gate.yaml "+sweepCampaign)
 	then := readJSON[coverage](t, dir, sweepCampaign, "campaign.json")
 	if out, ok := r.run(dir, "merge "+sweepCampaign+" --out merged --json", pass); ok {
 		now := decode[coverage](t, out.JSON())

@@ -103,8 +103,8 @@ func (t *trial) runHazards(ctx context.Context, world string, seeds int, flags .
 }
 
 func (t *trial) sweep(ctx context.Context) (observation, error) {
-	// Only episodes test these hazards. The gate still names them.
-	t.accepted = ", accept: [directory-loss, sync-error, redelivery, lease-expiry, delayed-messages, connection-loss, large-backlog, read-error]"
+	// Only episodes test these hazards, and only the first trials run. The gate still names what is missing.
+	t.accepted = ", accept: [directory-loss, sync-error, redelivery, lease-expiry, delayed-messages, connection-loss, large-backlog, read-error, file-points]"
 	return t.runCampaign(ctx, t.programs.pestle, t.kind(), "targets/beanstalkd-files", "--until-finding", "--seeds", fmt.Sprint(sweepRuns), "--set", "target.flags=["+t.tinyFlag()+"]")
 }
 
