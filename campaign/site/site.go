@@ -72,10 +72,28 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the values of a run's secrets are not served", http.StatusForbidden)
 		return
 	}
+	if s.isInRunData(r.URL.Path) {
+		http.Error(w, "the files that a run's programs stored are not served, because no password in them is hidden", http.StatusForbidden)
+		return
+	}
 	if path.Ext(r.URL.Path) != ".html" && !strings.HasSuffix(r.URL.Path, "/") {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	}
 	s.files.ServeHTTP(w, r)
+}
+
+// isInRunData reports whether a path of the site leads into the data directory of a run.
+func (s *Site) isInRunData(name string) bool {
+	for name = path.Clean("/" + name); name != "/"; name = path.Dir(name) {
+		if !strings.EqualFold(path.Base(name), rundir.DataDir) {
+			continue
+		}
+		_, err := s.root.Stat(path.Join(".", path.Dir(name), rundir.PlanName))
+		if err == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // servePage sends a rendered page, or the error of rendering it.

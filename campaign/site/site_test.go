@@ -117,6 +117,9 @@ func TestOnlyReportsArePages(t *testing.T) {
 	folder := t.TempDir()
 	write(t, filepath.Join(folder, "run", "logs", "broker-1.log"), "<html><script>alert(1)</script>")
 	write(t, filepath.Join(folder, "run", "report.html"), "<html>")
+	write(t, filepath.Join(folder, "run", "plan.json"), "{}")
+	write(t, filepath.Join(folder, "run", "data", "application", "orders.db"), "secret")
+	write(t, filepath.Join(folder, "data", "report.html"), "<html>")
 	write(t, filepath.Join(filepath.Dir(folder), "secret"), "secret")
 	if err := os.Symlink(filepath.Join(filepath.Dir(folder), "secret"), filepath.Join(folder, "way-out")); err != nil {
 		t.Fatal(err)
@@ -128,6 +131,8 @@ func TestOnlyReportsArePages(t *testing.T) {
 	}{
 		{"/run/logs/broker-1.log", "text/plain; charset=utf-8", 200},
 		{"/run/report.html", "text/html; charset=utf-8", 200},
+		{"/run/data/application/orders.db", "", 403},
+		{"/data/report.html", "text/html; charset=utf-8", 200},
 		{"/way-out", "", 500},
 		{"/../secret", "", 404},
 	} {

@@ -104,7 +104,7 @@ func TestDocumentedPipelinesFitTheirTimeLimit(t *testing.T) {
 func TestStaticDocumentedPipelinesUploadNoSecrets(t *testing.T) {
 	for _, page := range []string{"ci", "sharding"} {
 		for line := range strings.Lines(examplePipeline(t, page, "GitHub Actions")) {
-			if strings.Contains(line, "czf ") && !strings.Contains(line, " --exclude="+rundir.SecretsName+" ") {
+			if strings.Contains(line, "czf ") && !strings.Contains(line, " --exclude="+rundir.SecretsName+" --exclude="+rundir.DataDir+" ") {
 				t.Errorf("%s: the archive would have the secrets: %s", page, line)
 			}
 		}
@@ -115,7 +115,7 @@ func TestStaticDocumentedPipelinesUploadNoSecrets(t *testing.T) {
 		for name, node := range jobs {
 			var job gitLabJob
 			hasRuns := node.Decode(&job) == nil && strings.Contains(strings.Join(job.Script, " "), " --out ")
-			if hasRuns && !slices.Contains(job.Artifacts.Exclude, "**/"+rundir.SecretsName) {
+			if hasRuns && !slices.Equal(job.Artifacts.Exclude, []string{"**/" + rundir.SecretsName, "**/" + rundir.DataDir + "/**/*"}) {
 				t.Errorf("%s: the job %s would upload the secrets", page, name)
 			}
 		}

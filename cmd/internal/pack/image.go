@@ -2,6 +2,7 @@ package pack
 
 import (
 	"archive/tar"
+	"bytes"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 
 	"pestle/internal/format"
 	"pestle/internal/rundir"
+	"pestle/internal/secret"
 	"pestle/run/vm"
 )
 
@@ -42,6 +44,7 @@ func (p *packer) addImage(o Options) error {
 		return nil
 	}
 	personal, private := image.PersonalFiles()
+	private = slices.Compact(slices.Sorted(slices.Values(append(private, p.filesWithSecrets(personal)...))))
 	if len(private) > 0 && !o.IncludePrivate { // the list is left out too, because it has their hashes
 		p.omit("The files for an exact replay are left out, because some are private.")
 		p.Warnings = append(p.Warnings, "The guest read these private files: "+strings.Join(private, ", ")+". To pack them, unredacted, add --include-private.")
@@ -68,6 +71,24 @@ func (p *packer) addImage(o Options) error {
 	}
 	p.Warnings = append(p.Warnings, "The image archive holds, unredacted, every file of this machine that the guest read. They are the entries of vm.json that have a hash.")
 	return nil
+}
+
+// filesWithSecrets returns those of the named files of the image that hold a secret which Pestle knows.
+func (p *packer) filesWithSecrets(names []string) (found []string) {
+	known := p.redactor.Known()
+	for _, c := range p.contents {
+		if !slices.Contains(names, c.Name) {
+			continue
+		}
+		content, _ := os.ReadFile(c.Path) // a file that is gone is not packed
+		isInFile := func(k secret.Known) bool {
+			return secret.IsDistinctive(k.Value) && bytes.Contains(content, []byte(k.Value))
+		}
+		if slices.ContainsFunc(known, isInFile) {
+			found = append(found, c.Name)
+		}
+	}
+	return found
 }
 
 // writeImage writes the second archive, if there is one. It unpacks into the first one's directory.

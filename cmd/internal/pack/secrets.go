@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"pestle/campaign"
 	"pestle/internal/rundir"
 	"pestle/internal/secret"
 	"pestle/internal/worlds"
@@ -36,11 +37,22 @@ func (p *packer) learnSecrets(Options) error {
 	p.redactor.SearchEnvironment()
 	p.redactor.Add(plan.KnownSecrets()...)
 	p.redactor.Add(plan.SecretsOfFiles()...)
+	p.learnSettingsFiles()
 	p.learnSettings(p.settings)
 	if p.Baseline != nil {
 		p.learnSettings(p.Baseline.Settings)
 	}
 	return nil
+}
+
+// learnSettingsFiles learns the secrets of the project, which a run that was killed has not searched for.
+// The run need not have opened those files, so an ordinary word in them is no secret of it.
+func (p *packer) learnSettingsFiles() {
+	var finder secret.Finder
+	for _, path := range campaign.SettingsFiles(p.finding.Plan, p.finding.Dir) {
+		finder.SearchUsedFile(path)
+	}
+	p.redactor.Add(slices.DeleteFunc(finder.Known(), func(k secret.Known) bool { return !secret.IsDistinctive(k.Value) })...)
 }
 
 func (p *packer) learnSettings(settings []string) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"pestle/internal/textfile/texttest"
+	"pestle/run/vm"
 	"pestle/scenarios"
 )
 
@@ -82,5 +83,33 @@ func TestWhatTheLogsOfAnOldRunMarkIsHiddenEverywhere(t *testing.T) {
 				t.Errorf("version %q: %s is %q", version, name, got)
 			}
 		}
+	}
+}
+
+func TestTheSecretsOfTheProjectAreHiddenEvenIfTheRunDidNotHideThem(t *testing.T) {
+	p := packerOfService(t)
+	p.writeToRun(t, "config/database.yml", "test:\n  password: zq5-settings\n")
+	p.finding.Dir = t.TempDir()
+	p.writeToRun(t, "history/harness.ndjson", `{"text":"login with zq5-settings"}`+"\n")
+	if err := errors.Join(p.learnSecrets(Options{}), p.addHistory(Options{})); err != nil {
+		t.Fatal(err)
+	}
+	if got := string(p.files["history/harness.ndjson"]); !strings.Contains(got, "login with REDACTED") {
+		t.Errorf("the history is %q", got)
+	}
+}
+
+func TestAFileOfAnImageThatHoldsASecretIsPrivate(t *testing.T) {
+	p := packerOfService(t)
+	p.contents = []vm.Content{
+		{Name: "/shop/config/database.yml", Path: p.writeToRun(t, "config/database.yml", "password: zq5-settings\n")},
+		{Name: "/shop/app.py", Path: p.writeToRun(t, "app.py", "print(password)\n")},
+	}
+	p.finding.Dir = t.TempDir()
+	if err := p.learnSecrets(Options{}); err != nil {
+		t.Fatal(err)
+	}
+	if got := p.filesWithSecrets([]string{"/shop/app.py", "/shop/config/database.yml"}); !slices.Equal(got, []string{"/shop/config/database.yml"}) {
+		t.Errorf("got %q", got)
 	}
 }

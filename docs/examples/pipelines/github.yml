@@ -44,7 +44,7 @@ jobs:
           sarif_file: gate/gate.sarif
       - name: Pack the campaign # an artifact may have no file with a colon in its name
         if: always()
-        run: tar --ignore-failed-read --exclude=secrets.json -Sczf campaigns.tar.gz campaigns
+        run: tar --ignore-failed-read --exclude=secrets.json --exclude=data -Sczf campaigns.tar.gz campaigns
       - uses: actions/upload-artifact@v6
         if: always()
         with:

@@ -21,5 +21,6 @@ gate:
       - gate
     exclude:
       - "**/secrets.json"
+      - "**/data/**/*"
     reports:
       junit: gate/junit.xml

@@ -41,7 +41,7 @@ jobs:
       - run: chmod +x pestle # artifacts lose their permissions
       - run: test -z "$SYSTEM" || (sudo apt-get update && ./pestle systems install "$SYSTEM")
       - run: ./pestle campaign scenarios/*.yaml --seeds 28 --budget 45m --from $((GITHUB_RUN_NUMBER * 1000 + 1)) --subject "$GITHUB_SHA" --shard ${{ matrix.shard }}/4 --out shards/${{ matrix.shard }} || test $? -le 3
-      - run: tar --ignore-failed-read --exclude=secrets.json -Sczf shard-${{ matrix.shard }}.tar.gz shards # an artifact may have no file with a colon in its name
+      - run: tar --ignore-failed-read --exclude=secrets.json --exclude=data -Sczf shard-${{ matrix.shard }}.tar.gz shards # an artifact may have no file with a colon in its name
       - uses: actions/upload-artifact@v6
         with:
           name: shard-${{ matrix.shard }}
@@ -66,7 +66,7 @@ jobs:
       - if: always()
         run: cat gate/summary.md >> "$GITHUB_STEP_SUMMARY"
       - if: always()
-        run: tar --ignore-failed-read --exclude=secrets.json -Sczf campaigns.tar.gz campaigns
+        run: tar --ignore-failed-read --exclude=secrets.json --exclude=data -Sczf campaigns.tar.gz campaigns
       - uses: actions/upload-artifact@v6
         if: always()
         with:

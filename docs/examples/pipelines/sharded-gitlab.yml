@@ -29,6 +29,7 @@ shard:
       - shards/$CI_NODE_INDEX
     exclude:
       - "**/secrets.json"
+      - "**/data/**/*"
 gate:
   stage: gate
   script:
@@ -41,5 +42,6 @@ gate:
       - gate
     exclude:
       - "**/secrets.json"
+      - "**/data/**/*"
     reports:
       junit: gate/junit.xml
