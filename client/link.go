@@ -105,7 +105,7 @@ func (l *link) visit(ctx context.Context) (worked bool, err error) {
 		return false, err
 	}
 	defer conn.Close()
-	if conn.IsPestle() && !conn.Server.Capabilities.Has(nsq.AllCapabilities) {
+	if conn.IsPestle() && !conn.Server.Capabilities.Has(nsq.AllCapabilities&^nsq.CapRetries) {
 		return false, unsupported(conn, "the protocol of release 0.10.0; upgrade it")
 	}
 	l.enter(Ready, nil)

@@ -84,8 +84,9 @@ func (r backupReport) describeGroups() (text string) {
 // describeNewLevel says how to keep a restored cluster readable by an older release.
 func (r backupReport) describeNewLevel() string {
 	switch {
-	case r.NewLevel < state.MaxLevel:
-		return fmt.Sprintf("the new cluster has feature level %d only if every node also starts with --initial-feature-level %[1]d\n", r.NewLevel)
+	case r.NewLevel < state.Level5:
+		return fmt.Sprintf("the new cluster has feature level %d only if every node also starts with --initial-feature-level %[1]d\n"+
+			"warning: below feature level %d, the message IDs that the old cluster gave out after the backup are used again\n", r.NewLevel, state.Level5)
 	case r.NewLevel > r.Level:
 		return fmt.Sprintf("the new cluster has feature level %d, which older releases cannot open; to keep level %d, restore into an empty directory with --initial-feature-level %[2]d\n", r.NewLevel, r.Level)
 	}
@@ -123,8 +124,8 @@ func backupCommand() *cobra.Command {
 		Long: `Copy the topics, channels and unfinished messages of a running broker or cluster to
 FILE, or to standard output if FILE is -. Ask any one node; clients keep working.
 
-The backup has every message that was acknowledged before it began and that is not
-finished. A node that cannot confirm this with a majority of its cluster refuses.
+The backup has every message that was acknowledged and unfinished when it began.
+A node that cannot confirm this with a majority of its cluster refuses.
 The backup is verified as it arrives, and FILE appears only when it is complete and
 on disk. Use pestle broker restore to start a new cluster from it.
 

@@ -53,7 +53,7 @@ func TestBackupCommands(t *testing.T) {
 	wantCommand(t, cli.ExitPass, "a is intact", "broker", "verify-backup", "a")
 	wantCommand(t, cli.ExitUsage, "--data-path is required", "broker", "restore", "a")
 	wantCommand(t, cli.ExitUsage, "does not list this node", "broker", "restore", "a", "--data-path", "d", "--cluster", "2=127.0.0.1:1")
-	wantCommand(t, cli.ExitUsage, "needs feature level 4", "broker", "restore", "a", "--data-path", "d", "--initial-feature-level", "1")
+	wantCommand(t, cli.ExitUsage, "needs feature level 5", "broker", "restore", "a", "--data-path", "d", "--initial-feature-level", "1")
 	wantCommand(t, cli.ExitHarness, "not empty", "broker", "restore", "a", "--data-path", ".")
 
 	data := pipeCommand(t, nil, "broker", "backup", "-", "--http", node)

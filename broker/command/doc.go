@@ -232,4 +232,11 @@
 //   - A seek backwards shortens an earlier replay only up to the first of its delayed messages.
 //   - A growth that would forget idempotency keys is refused. Setting the window again after a
 //     growth can forget keys.
+//
+// At level 4, and at all lower levels:
+//
+//   - The idempotency keys of a topic without a window have no minimum age, and a retry whose key is
+//     forgotten is stored again.
+//   - A restore at that level gives out the IDs again that the old cluster used after the backup.
+//   - A seek or a leader change can count an attempt for a delivery that never left the broker.
 package command

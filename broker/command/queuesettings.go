@@ -58,7 +58,7 @@ var retentionSetting = queueSetting{name: "retention", path: retentionPath, keys
 
 var deduplicationSetting = queueSetting{name: "deduplication", path: "/topic/deduplication", keys: []settingKey{
 	{"window", settingText, "`duration` for which a key is remembered, such as 10m"},
-	{"max_keys", settingNumber, "most `keys` that the topic remembers, divided equally among its partitions (default 100000)"},
+	{"max_keys", settingNumber, "most `keys` that the topic remembers, divided equally among its partitions (default 1000000)"},
 }}
 
 var policySetting = func() queueSetting {

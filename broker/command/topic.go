@@ -32,7 +32,8 @@ func topicDeduplicationCommand(node *clusterNode) *cobra.Command {
 
 Within the window, a publish with a known idempotency key stores nothing. Only
 the topic's own publishes can shorten the window, by exceeding --max-keys.
-Without a window, the topics of a data group share 32,768 keys.`,
+Without a window, a key lasts at least 30 s, and the topics of a data group share
+32,768 older ones.`,
 		Example: `  pestle topic deduplication orders
   pestle topic deduplication orders --window 10m
   pestle topic deduplication orders --window 24h --max-keys 500000

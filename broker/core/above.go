@@ -42,7 +42,6 @@ func (c above) Replaced(s *consensus.Replica, fx *step.Effects) {
 	}
 	c.delivery.Replaced(s.ID, fx)
 	c.clients.EndedAnew(fx)
-	c.clients.MovesUnknown(s.ID)
 	for _, p := range c.Group(s.ID).Partitions {
 		c.delivery.OpenChannels(c.Now, p)
 		c.relay.Opened(c.Now, p, p.Channels...)
@@ -96,6 +95,9 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 	c.witnessApplied(s, &o)
 	done := o.Done
 	p := done.Partition
+	if done.Unused != 0 {
+		c.delivery.SkippedOffsets(done)
+	}
 	switch o.Kind {
 	case state.KindPublish:
 		proposal.Settle(o.Waiting, done)
@@ -130,11 +132,9 @@ func (c above) Applied(now step.Time, s *consensus.Replica, o consensus.Outcome,
 		c.delivery.EnforceLimits(now, o.Group, p)
 		c.clients.SettingApplied(now, o.Group, e, fx)
 	case state.KindDeadLetter:
-		c.clients.Moved(o.Group, done.Moved)
 		c.delivery.DeadLettered(done, fx)
 		o.Answer(fx)
 	case state.KindRedrive:
-		c.clients.Moved(o.Group, done.Moved)
 		c.delivery.Redriven(o.Group, done)
 		o.Answer(fx)
 	case state.KindControl:

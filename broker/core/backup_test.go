@@ -31,7 +31,7 @@ func (c *rigs) tryBackup(at uint64, origin backup.Origin, before func(step.Reque
 			}
 			if reply := r.replies[id]; reply.Code == "" {
 				return *reply, nil
-			} else if c.now.Mono > deadline {
+			} else if c.now.Mono > deadline || reply.Code == step.CodeInterrupted {
 				return *reply, errors.New(reply.Code + ": " + reply.Text)
 			}
 		}
@@ -73,7 +73,12 @@ func inspect(t testing.TB, data []byte) *backup.Contents {
 // node with an empty disk.
 func (c *rigs) restored(backups ...[]byte) *rigs {
 	c.t.Helper()
-	to := &rigs{t: c.t, nodes: map[uint64]*rig{}, disks: map[uint64]*rig{}, now: c.now, salt: c.salt + 1e6}
+	return c.restoredWith(step.Config{}, backups...)
+}
+
+func (c *rigs) restoredWith(cfg step.Config, backups ...[]byte) *rigs {
+	c.t.Helper()
+	to := &rigs{t: c.t, cfg: cfg, nodes: map[uint64]*rig{}, disks: map[uint64]*rig{}, now: c.now, salt: c.salt + 1e6}
 	for i := range backups {
 		to.cfg.Cluster = append(to.cfg.Cluster, step.Member{ID: uint64(i + 1), Address: fmt.Sprintf("node-%d", i+1)})
 	}
@@ -272,21 +277,18 @@ func TestBackupWhileTheClusterChanges(t *testing.T) {
 	request := func(kind step.RequestKind, channel string) func(*rigs) {
 		return func(c *rigs) { c.manage(1, step.Request{Kind: kind, Topic: "t", Channel: channel}) }
 	}
-	all, none := func(int) bool { return true }, func(int) bool { return false }
-	kept := func(i int) bool { return i%100 == 99 }
 	type steps = []func(*rigs)
 	for name, test := range map[string]struct {
 		setUp, change steps
-		needed        func(i int) bool
 	}{
-		"messages are finished and compacted": {steps{request(step.ReqCreateChannel, "ch")}, steps{finishAllBut}, kept},
-		"the first channel is created":        {nil, steps{finishAllBut}, kept},
-		"the topic is resumed":                {steps{request(step.ReqCreateChannel, "ch"), request(step.ReqPause, "")}, steps{request(step.ReqResume, ""), finishAllBut}, kept},
-		"the topic is emptied":                {nil, steps{request(step.ReqEmpty, "")}, none},
-		"the channel is emptied":              {steps{request(step.ReqCreateChannel, "ch")}, steps{request(step.ReqEmpty, "ch")}, none},
-		"the channel is deleted":              {steps{request(step.ReqCreateChannel, "ch")}, steps{request(step.ReqDelete, "ch")}, none},
-		"the topic is created again":          {nil, steps{request(step.ReqDelete, ""), request(step.ReqCreateTopic, "")}, none},
-		"the leader dies":                     {nil, steps{func(c *rigs) { c.kill(c.leader(1)) }}, all},
+		"messages are finished and compacted": {steps{request(step.ReqCreateChannel, "ch")}, steps{finishAllBut}},
+		"the first channel is created":        {nil, steps{finishAllBut}},
+		"the topic is resumed":                {steps{request(step.ReqCreateChannel, "ch"), request(step.ReqPause, "")}, steps{request(step.ReqResume, ""), finishAllBut}},
+		"the topic is emptied":                {nil, steps{request(step.ReqEmpty, "")}},
+		"the channel is emptied":              {steps{request(step.ReqCreateChannel, "ch")}, steps{request(step.ReqEmpty, "ch")}},
+		"the channel is deleted":              {steps{request(step.ReqCreateChannel, "ch")}, steps{request(step.ReqDelete, "ch")}},
+		"the topic is created again":          {nil, steps{request(step.ReqDelete, ""), request(step.ReqCreateTopic, "")}},
+		"the leader dies":                     {nil, steps{func(c *rigs) { c.kill(c.leader(1)) }}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 3, step.Config{CacheBytes: 1 << 10})
@@ -303,14 +305,10 @@ func TestBackupWhileTheClusterChanges(t *testing.T) {
 				changed = true
 			})))
 			to.manage(1, step.Request{Kind: step.ReqResume, Topic: "t"})
-			got := to.drain("t", "ch")
-			for i, body := range bodies {
-				// Messages in the first chunk were copied before the change, so they may be
-				// delivered again.
-				if has := slices.Contains(got, body); !changed || has != test.needed(i) && (!has || i >= total/2) {
-					t.Fatalf("message %d is restored: %t", i, has)
-				}
+			if !changed {
+				t.Fatal("the backup ended before the change")
 			}
+			wantBodies(t, to.drain("t", "ch"), bodies...)
 			to.publish(1, "OK", "new")
 			wantBodies(t, to.drain("t", "ch"), "new")
 			if left := to.nodes[1].stats("t", "ch"); left.Depth != 0 || left.InFlight != 0 {
@@ -324,7 +322,10 @@ func TestBackupWhileTheClusterChanges(t *testing.T) {
 func TestBackupThatCannotComplete(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.fill(1, "t", 10, 0)
-	data, err := c.tryBackup(1, backup.Origin{}, atCopy(1, func() { c.cut = func(uint64, uint64) bool { return true } }))
+	data, err := c.tryBackup(1, backup.Origin{}, atCopy(1, func() {
+		c.kill(1)
+		c.start(1)
+	}))
 	_, refusal := backup.Inspect(bytes.NewReader(data), func(int64, int64) {})
 	if err == nil || refusal == nil || !strings.Contains(refusal.Error(), "the node gave up") {
 		t.Errorf("the backup returned %v, and its verification %v", err, refusal)

@@ -84,6 +84,8 @@ func TestBusyTopicDisplacesNoKeys(t *testing.T) {
 		for i := range 1200 {
 			c.must(1, step.Request{Kind: step.ReqPublish, Topic: "busy", Extension: idempotent(i), Bodies: [][]byte{{1}}})
 		}
+		c.pass(state.MinKeyAge + second)
+		c.must(1, step.Request{Kind: step.ReqPublish, Topic: "busy", Bodies: [][]byte{{1}}})
 		for i := range x.keys {
 			if !c.store(1, idempotent(i), "m").Duplicate {
 				t.Fatalf("%s has forgotten key %d", name, i)

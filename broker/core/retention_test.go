@@ -275,13 +275,13 @@ func TestCancelledMessageStaysGone(t *testing.T) {
 	}
 }
 
-func TestMessageDeletedDuringABackupCostsNoOther(t *testing.T) {
+func TestMessageDeletedDuringABackupIsInIt(t *testing.T) {
 	c := newCluster(t, 1, step.Config{})
 	c.must(1, publishing(0, "a", "b", "c"))
 	id := c.peekAll(1, "", 0)[1].ID
 	c = c.restored(c.backup(1, atCopy(1, func() { c.must(1, removal(step.ReqDeleteMessage, id)) })))
 	c.pass(3 * second)
-	c.wantConsumed("a", "c")
+	c.wantConsumed("a", "b", "c")
 }
 
 func TestPeekShowsEachStateAndChangesNothing(t *testing.T) {

@@ -47,6 +47,7 @@ type rig struct {
 	hasScraps  bool         // despite noRoom, a file can be lengthened a little
 	slow       bool         // Hold back file creations until this is false again.
 	hung       bool         // Hold back all disk operations, as a hung disk would.
+	slowReads  bool         // Hold back reads until this is false again.
 	readsFirst bool         // Perform reads ahead of earlier writes.
 	badRead    func(file uint64, offset int64, data []byte) (failed bool)
 
@@ -296,7 +297,7 @@ func (r *rig) work() bool {
 		e := r.changes[0]
 		r.changes = r.changes[1:]
 		r.change(e)
-	case len(r.reads) > 0:
+	case len(r.reads) > 0 && !r.slowReads:
 		e := r.reads[0]
 		r.reads = r.reads[1:]
 		r.read(e)

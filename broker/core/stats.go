@@ -95,9 +95,12 @@ func (c *Core) partitionStats(t *state.Topic, x state.Placement, channelName str
 	}
 	s.Keys.Count, s.Keys.Window = p.KeyWindow(c.consensus.Replica(x.Group).Clock.At(c.Now))
 	s.Keys.Timed = len(c.Meta.Settings.Get(t.Partition, 0, state.DeduplicationSetting)) > 0
-	s.MessageCount = int64(p.Next)
+	if !s.Keys.Timed && s.Keys.Count > 0 && c.Group(x.Group).Level >= state.Level5 {
+		s.Keys.Window = max(s.Keys.Window, state.MinKeyAge)
+	}
+	s.MessageCount = p.Published(0, p.Next)
 	s.MessageBytes, s.Paused = p.Bytes, p.Paused
-	s.Depth = int64(p.Next - p.End())
+	s.Depth = p.Published(p.End(), p.Next)
 	if len(p.Channels) == 0 {
 		s.Depth = p.Length()
 	}

@@ -98,18 +98,20 @@ func NewStoppedCluster(nodes ...*StoppedNode) (*StoppedCluster, error) {
 
 // Ask answers one of the requests that together take a backup, as a running node would.
 func (s *StoppedCluster) Ask(q step.Request) (step.Reply, error) {
-	if q.Kind == step.ReqBarrier {
-		return step.Reply{}, nil
-	}
 	n := s.sources[q.Range.Group]
-	q.Backup = 0 // No message moves during this backup.
+	switch q.Kind {
+	case step.ReqBarrier:
+		return step.Reply{}, nil
+	case step.ReqStartBackup: // Nothing changes during this backup, so it needs no ID.
+		return step.Reply{Checkpoint: &step.Checkpoint{Wall: n.c.Now.Wall, Groups: n.c.Meta.Groups, Node: n.Node}}, nil
+	}
 	reply := n.answer(q)
 	switch {
 	case reply.Code == "":
 		return reply, nil
 	case q.Kind == step.ReqCopy && !n.c.View(q.Range.Group).Whole:
 		if next := n.nextStored(q.Range); next > q.Range.From { // A snapshot left these messages out, because they were finished.
-			return step.Reply{Copies: &step.Copies{UpTo: next}}, nil
+			return step.Reply{Copies: &step.Copies{SkipTo: next}}, nil
 		}
 		fallthrough
 	case reply.Code == step.CodeUnreadable:
@@ -117,8 +119,7 @@ func (s *StoppedCluster) Ask(q step.Request) (step.Reply, error) {
 		if q.Lossy {
 			advice = "its index is unreadable too, so run pestle broker salvage"
 		}
-		topic := n.c.Group(q.Range.Group).Partition(q.Range.Partition).Topic
-		return reply, fmt.Errorf("%s: the message at offset %d of topic %s cannot be read from the journal of node %d; %s", step.CodeUnreadable, q.Range.From, topic, n.Node, advice)
+		return reply, fmt.Errorf("%s: the message at offset %d of topic %s cannot be read from the journal of node %d; %s", step.CodeUnreadable, q.Range.From, q.Topic, n.Node, advice)
 	}
 	return reply, errors.New(cmp.Or(reply.Text, reply.Code))
 }

@@ -18,10 +18,11 @@ const hotChunks = 4
 
 // Index looks up a partition's messages by offset. The zero value is an empty index.
 type Index struct {
-	Sizes    Sizes
-	segments segments
-	chunks   []*chunk // in-memory index entries, sorted by offset; only the last chunk may be empty
-	hot      []*chunk // decoded chunks, oldest first; may include chunks removed from the index
+	Sizes     Sizes
+	Partition uint32 // ID of the partition whose state has this index; 0 for any other index
+	segments  segments
+	chunks    []*chunk // in-memory index entries, sorted by offset; only the last chunk may be empty
+	hot       []*chunk // decoded chunks, oldest first; may include chunks removed from the index
 }
 
 // find returns the position in l.chunks at which the chunk for offset is, or would be

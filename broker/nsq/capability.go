@@ -20,14 +20,15 @@ const (
 	CapCauses                            // a forbidden publish leaves the connection open, and a PULL reports an outage; it needs CapReceipts
 	CapOrigin                            // each message has an Origin
 	CapAuth                              // the response to IDENTIFY asks for AUTH whenever the server accepts it
+	CapRetries                           // AgeField in PUB_EXT
 
 	// AllCapabilities holds every capability.
-	AllCapabilities = CapAuth<<1 - 1
+	AllCapabilities = CapRetries<<1 - 1
 )
 
 // capabilityNames returns the names in the order of their bits.
 func capabilityNames() []string {
-	return []string{"receipts", "delay", "reject", "postpone", "pull", "ping", "causes", "origin", "auth"}
+	return []string{"receipts", "delay", "reject", "postpone", "pull", "ping", "causes", "origin", "auth", "retries"}
 }
 
 // Has reports whether the set contains all of the wanted capabilities.

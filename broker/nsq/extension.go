@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"unicode"
 	"unicode/utf8"
 
@@ -29,6 +30,9 @@ type Extension struct {
 	Key            []byte // nil if the messages have no key; an empty key is a key
 	Headers        []Header
 	IdempotencyKey string // a publish that repeats a recent key stores nothing; "" for none
+	// AgeMS marks a retry, which must not be stored if its idempotency key may have been forgotten. It is
+	// the time since the first attempt was sent, and 0 for any other publish.
+	AgeMS int64
 }
 
 // Limits of an Extension. Sizes are in bytes.
@@ -44,6 +48,7 @@ const (
 const (
 	KeyField            = "##key"
 	IdempotencyKeyField = "##idempotency_key"
+	AgeField            = "##age_ms"
 )
 
 // DelayField is the name in the JSON object that holds a delay in milliseconds. A client with
@@ -96,7 +101,7 @@ func checkHeaders(list []Header) error {
 			return fmt.Errorf("the name of header %d has %d bytes; it must have 1 to %d", i+1, len(h.Name), MaxHeaderName)
 		case !utf8.Valid(h.Name) || bytes.ContainsFunc(h.Name, unicode.IsControl) || bytes.ContainsRune(h.Name, ':'):
 			return fmt.Errorf("header name %q must be UTF-8 without colons and control characters", h.Name)
-		case string(h.Name) == KeyField || string(h.Name) == IdempotencyKeyField:
+		case string(h.Name) == KeyField || string(h.Name) == IdempotencyKeyField || string(h.Name) == AgeField:
 			return fmt.Errorf("header name %q is reserved", h.Name)
 		case string(h.Name) == TTLHeader && !isLifetime(h.Value):
 			return fmt.Errorf("the time to live must be a positive duration such as 30s or 2h, not %.40q", h.Value)
@@ -229,7 +234,7 @@ func nextScalar(rest *[]byte) (text string, ok bool) {
 // set stores one member of the JSON object.
 func (x *Extension) set(name, value string) error {
 	switch {
-	case name == KeyField && x.Key != nil, name == IdempotencyKeyField && x.IdempotencyKey != "":
+	case name == KeyField && x.Key != nil, name == IdempotencyKeyField && x.IdempotencyKey != "", name == AgeField && x.AgeMS != 0:
 		return fmt.Errorf("%s is given twice", name)
 	case name == KeyField:
 		x.Key = append([]byte{}, value...)
@@ -237,6 +242,12 @@ func (x *Extension) set(name, value string) error {
 		return fmt.Errorf("%s is empty", name)
 	case name == IdempotencyKeyField:
 		x.IdempotencyKey = value
+	case name == AgeField:
+		ms, refused := numberUpTo(AgeField, []byte(value), MaxDelayMS)
+		if refused != nil {
+			return errors.New(refused.text)
+		}
+		x.AgeMS = max(ms, 1)
 	default:
 		x.Headers = append(x.Headers, Header{[]byte(name), []byte(value)})
 	}
@@ -264,6 +275,9 @@ func (x *Extension) AppendJSON(dst []byte) []byte {
 	}
 	if x.IdempotencyKey != "" {
 		add([]byte(IdempotencyKeyField), []byte(x.IdempotencyKey))
+	}
+	if x.AgeMS != 0 {
+		add([]byte(AgeField), strconv.AppendInt(nil, x.AgeMS, 10))
 	}
 	for _, h := range x.Headers {
 		add(h.Name, h.Value)

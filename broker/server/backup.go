@@ -52,6 +52,9 @@ func (s *httpAPI) serveBackup(w http.ResponseWriter, r *http.Request) {
 	origin := backup.Origin{Release: s.cfg.Core.Release, Protected: s.cfg.Access != nil, Lossy: flag(r.URL.Query(), "allow_unreadable", false, false)}
 	var refused error // the error of the internal request that made the backup fail
 	err := backup.Take(func(req step.Request) (step.Reply, error) {
+		if req.Kind == step.ReqEndBackup { // also if the client has gone
+			return s.ask(context.WithoutCancel(r.Context()), req)
+		}
 		var reply step.Reply
 		if refused = s.checkStillAllowed(r.Context()); refused != nil {
 			return reply, withDetail(refused)
@@ -90,7 +93,7 @@ func (s *httpAPI) askPatiently(ctx context.Context, req step.Request) (step.Repl
 		reply, err := s.ask(ctx, req)
 		switch {
 		case err == nil, reply.Code == "", reply.Code == "EXITING", reply.Code == step.CodeQuarantined, reply.Code == step.CodeUnreadable,
-			reply.Code == step.CodeMovesMissed:
+			reply.Code == step.CodeInterrupted:
 			return reply, err
 		case time.Now().Before(deadline):
 		case req.Kind == step.ReqBarrier:

@@ -153,7 +153,7 @@ func partitionsText(b *strings.Builder, st *brokerapi.Stats) {
 var (
 	topicPartitions   = gauge("topic_partitions", "Number of partitions over which the topic's publishes are spread.", "topic")
 	topicKeys         = gauge("topic_idempotency_keys", "Idempotency keys that the topic remembers. Reported only for topics with keys or a deduplication window.", "topic")
-	topicKeyWindow    = gauge("topic_deduplication_window_seconds", "How far back a repeated publish is recognized: the topic's deduplication window, or less while max_keys shortens it. Without a window, the age of the oldest key.", "topic")
+	topicKeyWindow    = gauge("topic_deduplication_window_seconds", "How far back a repeated publish is recognized: the topic's deduplication window, or less while max_keys shortens it. Without a window, the age of the oldest key, and at least 30 s.", "topic")
 	partitionMessages = counter("partition_messages", "Messages published to the partition. Reported only for topics with several partitions.", "topic", "partition")
 	partitionLeader   = gauge("partition_leader", "ID of the partition's leader, or 0 if none is known. Reported only for topics with several partitions.", "topic", "partition")
 	partitionBacklog  = gauge("partition_unfinished", "Messages of the partition that the channel has not finished. Reported only for topics with several partitions.", "topic", "channel", "partition")

@@ -127,9 +127,10 @@ func (g *Group) controlChannel(p *Partition, ch *Channel, verb uint8) {
 	case ControlPause, ControlResume:
 		ch.Paused = verb == ControlPause
 	case ControlEmpty:
-		g.count(&ch.removals, tally.Emptied, ch.unfinishedBelow(p.End()))
+		g.count(&ch.removals, tally.Emptied, p.unfinished(ch))
 		from, finished := ch.Floor(), ch.Finished
 		ch.Start, ch.Watermark, ch.Finished = p.End(), p.End(), Offsets{block: ch.Finished.block}
+		ch.Finished.includeFrom(&p.unused, Span{ch.Start, MaxOffset})
 		g.releaseUnfinished(p, finished, from, p.End())
 		ch.Attempts.Clear()
 		ch.Due.Clear()
@@ -147,10 +148,10 @@ func (g *Group) emptyPartition(p *Partition) {
 		g.Keep.Forget(&p.Messages, p.KeepFrom, p.Next)
 		p.KeepFrom = p.Next
 	} else if from := p.End(); from < p.Next {
-		g.count(&p.removals, tally.Emptied, int64(p.Next-from))
+		g.count(&p.removals, tally.Emptied, p.Published(from, p.Next))
 		g.work.Add(len(p.Channels))
 		for _, ch := range p.Channels {
-			ch.Finished.Add(Span{from, p.Next})
+			ch.Finished.include(Span{from, p.Next})
 		}
 		g.Keep.Forget(&p.Messages, from, p.Next)
 	}

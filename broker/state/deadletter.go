@@ -1,10 +1,8 @@
 package state
 
 import (
-	"bytes"
 	"encoding/binary"
 
-	"pestle/broker/index"
 	"pestle/broker/internal/codec"
 	"pestle/broker/internal/guard"
 	"pestle/broker/journal"
@@ -56,30 +54,11 @@ func decodeMoved(d *codec.Decoder, entry []byte, logTime int64) (stored []byte, 
 	return m.Body, m.Sum
 }
 
-// Move describes a message that became a dead letter or was redriven. It refers to the
-// entry's payload.
+// Move describes a message that became a dead letter or was redriven.
 type Move struct {
 	Partition uint32 // the partition that the message came from
 	Channel   uint32 // the channel that gave the message up, or that gets it back
 	Offset    uint64
-
-	published int64
-	redriven  bool
-	death     []Header // the headers that a redrive took off
-	stored    []byte   // the message after the move
-	sum       uint32
-}
-
-// Original returns a copy of the message as it was before the move.
-func (m *Move) Original() Copy {
-	c := Open(m.stored, m.sum)
-	if m.redriven {
-		c = c.Wrap(m.death)
-	} else {
-		c, _ = c.Unwrap()
-	}
-	stored, sum := c.Seal()
-	return Copy{index.Message{Offset: m.Offset, LogTime: m.published, Size: uint32(len(stored)), Sum: sum}, bytes.Clone(stored)}
 }
 
 // deadLetter applies a dead-letter entry, given the size and the journal position of its
@@ -97,8 +76,9 @@ func (g *Group) deadLetter(e DeadLetter, size int, where journal.Position) Appli
 		return Applied{}
 	}
 	ch.Dead++
-	done := Applied{Partition: target, From: target.Next}
-	done.Moved = &Move{Partition: p.ID, Channel: ch.ID, Offset: e.Offset, published: e.Published, stored: e.Stored, sum: e.Sum}
+	unused := g.skipUsed(target)
+	done := Applied{Partition: target, From: target.Next, Unused: unused}
+	done.Moved = &Move{Partition: p.ID, Channel: ch.ID, Offset: e.Offset}
 	g.store(target, published{Body: e.Stored, Sum: e.Sum, At: size - len(e.Stored)}, e.LogTime, where)
 	return done
 }

@@ -2,7 +2,7 @@ package state
 
 import (
 	"fmt"
-	"slices"
+	"math"
 
 	"pestle/broker/internal/guard"
 	"pestle/broker/internal/keyvalue"
@@ -10,7 +10,7 @@ import (
 
 // Deduplication says for how long a topic remembers its idempotency keys. A topic that has one
 // takes no part in MaxProducers, so no other topic affects it. With the zero value, keys are
-// limited only by MaxProducers.
+// limited only by MinKeyAge and MaxProducers.
 type Deduplication struct {
 	Window     int64 // time from the publish that stored a key until the key is forgotten, in ns
 	MaxKeys    int64 // number of keys that the topic's partitions remember together
@@ -79,7 +79,7 @@ func (p *Partition) Remembers(s Sequence, now int64) bool {
 	return known && (!p.hasWindow() || now-x.logTime < p.deduplication.Window)
 }
 
-// limitTopics enforces MaxProducers from feature level 3 on. The topic that has the most keys
+// limitTopics enforces MaxProducers at feature levels 3 and 4. The topic that has the most keys
 // in the group forgets their older half, however they are spread over its partitions.
 func (g *Group) limitTopics() {
 	g.work.Add(len(g.Partitions))
@@ -97,23 +97,12 @@ func (g *Group) limitTopics() {
 	}
 	g.guards().Add(guard.MaxProducers)
 	var logs []*keyLog
-	times := make([]int64, 0, keys[most])
 	for _, p := range g.Partitions {
 		if p.Topic == most && !p.hasWindow() {
 			logs = append(logs, &p.keys)
-			for x := range p.keys.all {
-				times = append(times, x.logTime)
-			}
 		}
 	}
-	g.work.Add(len(times) / valuesPerWork)
-	slices.Sort(times)
-	excess := len(times) / 2
-	for _, upTo := range []int64{times[excess] - 1, times[excess]} { // of equal times, the first partition's go first
-		for _, l := range logs {
-			excess -= l.forget(excess, upTo)
-		}
-	}
+	g.forgetOldest(logs, keys[most]/2, math.MaxInt64)
 }
 
 // KeyWindow returns the number of idempotency keys that a partition holds, and how far back in

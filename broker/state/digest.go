@@ -64,6 +64,7 @@ func (g *Group) Sum(read index.Reader) uint64 {
 	var d Digest
 	d.Add(uint64(g.LogTime), uint64(g.Level))
 	d.addSettings(g.Settings)
+	d.addString(string(g.freshSection().data) + string(g.forgottenSection().data))
 	for _, p := range g.Partitions {
 		d.addString(p.Topic)
 		d.Add(uint64(p.ID), p.Next, uint64(p.Bytes), p.KeepFrom, codec.Bit(p.Paused), p.pausedAt, uint64(len(p.Channels)))

@@ -64,8 +64,8 @@
 //
 // # Encodings
 //
-// The first byte of a payload is its version: 3 at feature level 1, 5 at level 2, 6 at level 3 and
-// 7 at level 4. Levels 1, 2 and 3 have exactly the formats of the releases 0.2.0, 0.3.0 and 0.4.0.
+// The first byte of a payload is its version: 3 at feature level 1, 5 at level 2, 6 at level 3,
+// 7 at level 4 and 8 at level 5. Levels 1, 2 and 3 have exactly the formats of the releases 0.2.0, 0.3.0 and 0.4.0.
 // The fields of level 1 are described at each type. docs/internals/formats.md says how a cluster
 // moves to a new level.
 //
@@ -234,6 +234,26 @@
 //
 // Former shares. When a partition's share of keys falls but max_keys does not,
 // deduplication.former keeps the old share in force for one window.
+//
+// # Level 5
+//
+//	publish, ledger, redrive, seek  8 · as at level 4
+//	publish run                     as at level 3, with [since] before the count (flag 16)
+//	section 17                      floor · log time · (partition · 0 · skipped ranges)…; only in a restored group
+//	section 18                      (partition · 0 · log time of the newest forgotten key)…
+//
+// Keys. The shared limit counts only the keys that are at least 30 s old, and is enforced whenever an
+// entry moves the log time into another second. A node limits the rate of new keys while a group has
+// too many younger ones.
+//
+// Retries. "Since" is a log time before the first attempt of a retry. The run is skipped if its key
+// is unknown and the partition has forgotten a key from that time or later.
+//
+// Attempts. A ledger entry may list the counts 0 and 1. A count of 0 marks a message below the
+// watermark that has never left the broker, and 1 removes the record.
+//
+// Restores. A partition that ends below the floor skips ahead before it stores a message. Every
+// channel counts the skipped offsets as finished (fresh.go).
 //
 //det:ring0
 package state

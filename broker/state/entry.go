@@ -220,14 +220,14 @@ func appendAttempts(dst []byte, list []Attempts) []byte {
 	return dst
 }
 
-func decodeAttempts(d *codec.Decoder) []Attempts {
+func decodeAttempts(d *codec.Decoder, least uint64) []Attempts {
 	n := d.Count(2)
 	list := make([]Attempts, 0, n)
 	from := uint64(0)
 	for range n {
 		o, count := decodeOffset(d, from), d.Uint()
-		if d.Err == nil && (count < 2 || count > MaxAttempts) {
-			d.Fail(fmt.Errorf("attempt count %d must be between 2 and %d", count, MaxAttempts))
+		if d.Err == nil && (count < least || count > MaxAttempts) {
+			d.Fail(fmt.Errorf("attempt count %d must be between %d and %d", count, least, MaxAttempts))
 		}
 		list = append(list, Attempts{o, uint16(count)})
 		from = o + 1

@@ -52,7 +52,7 @@ func TestMalformedEntriesAreRejected(t *testing.T) {
 		want string
 	}{
 		{"nothing", KindPublish, nil, "unexpected end of data"},
-		{"a newer version", KindPublish, []byte{Version4 + 1}, "written by a newer release"},
+		{"a newer version", KindPublish, []byte{Version5 + 1}, "written by a newer release"},
 		{"the version of an unreleased build", KindPublish, []byte{Version + 1}, "format version 4 is not supported"},
 		{"bytes left over", KindPartitionOpen, []byte{Version, 7, 1, 't', 0}, "unexpected data after the last field (length 1)"},
 		{"a name too long", KindPartitionOpen, append([]byte{Version, 7, 65}, make([]byte, 65)...), "string of 65 bytes"},

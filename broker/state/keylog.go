@@ -19,8 +19,10 @@ const keyChunkBytes = 64 << 10
 // A record's position counts the bytes that were appended before it. Bytes are never overwritten, so
 // a checkpoint can share them.
 type keyLog struct {
-	chunks []keyChunk
-	count  int
+	chunks     []keyChunk
+	count      int
+	forgotUpTo int64 // log time of the newest record that was forgotten; replicated only from feature level 5 on
+	pace       keyPace
 
 	positions map[keyDigest]uint64 // also has forgotten keys, whose positions precede the first chunk
 	indexed   uint64               // position from which the records are not in positions yet
@@ -83,6 +85,7 @@ func (l *keyLog) add(record []byte, logTime int64, chunkBytes int) {
 	c := &l.chunks[len(l.chunks)-1]
 	c.records, c.count, c.newest = append(c.records, record...), c.count+1, max(c.newest, logTime)
 	l.count++
+	l.pace.added++
 	l.purge(2)
 }
 
@@ -148,7 +151,7 @@ func (l *keyLog) find(producer string) (x keyRecord, known bool) {
 // needs it.
 func (l *keyLog) remove(producer string) {
 	if l.count--; l.count == 0 {
-		*l = keyLog{}
+		*l = keyLog{forgotUpTo: l.forgotUpTo}
 		return
 	}
 	i, at, _ := l.locate(producer)
@@ -168,23 +171,56 @@ func (l *keyLog) remove(producer string) {
 func (l *keyLog) forget(most int, upTo int64) (dropped int) {
 	for len(l.chunks) > 0 {
 		c := &l.chunks[0]
-		n, size := c.prefix(most-dropped, upTo)
+		n, size, newest := c.prefix(most-dropped, upTo)
 		if n == 0 {
+			l.shrink()
 			return dropped
 		}
+		l.forgotUpTo = max(l.forgotUpTo, newest)
 		dropped, l.count, l.forgotten = dropped+n, l.count-n, append(l.forgotten, c.records[:size])
 		if c.start, c.records, c.count = c.start+uint64(size), c.records[size:], c.count-n; c.count == 0 {
 			l.chunks[0], l.chunks = keyChunk{}, l.chunks[1:]
 		}
 	}
-	*l = keyLog{} // a map keeps its memory when keys are deleted
+	*l = keyLog{forgotUpTo: l.forgotUpTo} // a map keeps its memory when keys are deleted
 	return dropped
 }
 
-// prefix returns the number and the size of the chunk's records that keyLog.forget drops.
-func (c *keyChunk) prefix(most int, upTo int64) (n, size int) {
+// shrink frees the index after a burst, if few of its keys are left. The next search builds a new one.
+func (l *keyLog) shrink() {
+	if len(l.positions) > 4*MaxProducers && l.count <= MaxProducers {
+		l.positions, l.forgotten, l.indexed = nil, nil, 0
+	}
+}
+
+// countUpTo returns the number of records that forget would drop for a log time.
+func (l *keyLog) countUpTo(upTo int64) (total int) {
+	for i := range l.chunks {
+		n, _, _ := l.chunks[i].prefix(math.MaxInt, upTo)
+		total += n
+		if n < l.chunks[i].count {
+			break
+		}
+	}
+	return total
+}
+
+// countAfter returns about how many records have a later log time. It counts whole chunks.
+func (l *keyLog) countAfter(logTime int64) int {
+	n := l.count
+	for _, c := range l.chunks {
+		if c.newest > logTime {
+			break
+		}
+		n -= c.count
+	}
+	return n
+}
+
+// prefix returns the number, the size and the latest log time of the chunk's records that keyLog.forget drops.
+func (c *keyChunk) prefix(most int, upTo int64) (n, size int, newest int64) {
 	if c.count <= most && c.newest <= upTo {
-		return c.count, len(c.records)
+		return c.count, len(c.records), c.newest
 	}
 	for ; n < min(most, c.count); n++ {
 		x, length := firstRecord(c.records[size:])
@@ -192,8 +228,9 @@ func (c *keyChunk) prefix(most int, upTo int64) (n, size int) {
 			break
 		}
 		size += length
+		newest = max(newest, x.logTime)
 	}
-	return n, size
+	return n, size, newest
 }
 
 // keepNewest forgets all but the newest n records.

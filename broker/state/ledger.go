@@ -15,7 +15,7 @@ type Ledger struct {
 	AsOf      int64      // time on the Raft group's clock when the entry was proposed, in ns
 	Watermark uint64     // every message delivered so far has an offset below this
 	Finished  []Span     // newly finished offsets, ascending; encoded as gaps and lengths
-	Attempts  []Attempts // delivery counts of 2 or more, by ascending offset; offsets are encoded as gaps
+	Attempts  []Attempts // delivery counts by ascending offset, at least 2 below level 5; offsets are encoded as gaps
 	Due       []DueTime  // due times of requeued messages, by ascending offset; offsets are encoded as gaps
 
 	// Level is the feature level whose format the entry uses. The following fields are
@@ -59,7 +59,11 @@ func DecodeLedger(in []byte) (Ledger, error) {
 	level := readEntryLevel(d)
 	e := Ledger{Level: level, Partition: d.Uint32(), Channel: d.Uint32(), AsOf: d.Int(), Watermark: d.Uint()}
 	e.Finished = decodeSpans(d)
-	e.Attempts = decodeAttempts(d)
+	if level >= Level5 {
+		e.Attempts = decodeAttempts(d, 0)
+	} else {
+		e.Attempts = decodeAttempts(d, 2)
+	}
 	e.Due = decodeDueTimes(d)
 	if level >= Level2 {
 		e.Epoch, e.Failures, e.Expired = d.Uint32(), decodeFailures(d), decodeSpans(d)
@@ -116,7 +120,9 @@ func (g *Group) applyLedger(e Ledger) (Applied, error) {
 	ch.Watermark, ch.AsOf = max(ch.Watermark, e.Watermark), max(ch.AsOf, e.AsOf)
 	g.work.Add(len(e.Attempts) + len(e.Due) + len(e.Failures) + len(e.Finished))
 	for _, x := range e.Attempts {
-		if ch.Unfinished(x.Offset) {
+		if x.Count == 1 { // the watermark or the due time stands for that
+			ch.Attempts.Delete(Span{x.Offset, x.Offset + 1})
+		} else if ch.Unfinished(x.Offset) {
 			ch.Attempts.Set(x.Offset, x.Count)
 		}
 	}
@@ -131,6 +137,9 @@ func (g *Group) applyLedger(e Ledger) (Applied, error) {
 		}
 	}
 	for _, s := range e.Finished {
+		for _, f := range g.recording {
+			f.add(p, ch, s)
+		}
 		g.count(&ch.removals, tally.Finished, int64(g.finish(p, ch, s)))
 	}
 	before := ch.Expired

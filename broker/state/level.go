@@ -30,17 +30,22 @@ const (
 	// seeks and trims that spare delayed messages. A partition keeps its idempotency keys when their
 	// limit is divided anew.
 	Level4 Level = 4
+	// Level5 adds the entries that start with Version5: retries that say when their first attempt was
+	// sent, and attempt counts below 2. Idempotency keys last at least MinKeyAge, and a restored
+	// group skips offsets.
+	Level5 Level = 5
 	// MaxLevel is the highest level that this release supports.
-	MaxLevel = Level4
+	MaxLevel = Level5
 )
 
 // The values of the first byte of an entry or journal record. A number is never reused:
-// 1 belongs to release 0.1.0, and unreleased builds wrote 2 and 4. The next free one is 8.
+// 1 belongs to release 0.1.0, and unreleased builds wrote 2 and 4. The next free one is 9.
 const (
 	Version  = 3 // a payload that is valid at every feature level
 	Version2 = 5 // a payload that needs feature level 2
 	Version3 = 6 // a payload that needs feature level 3
 	Version4 = 7 // a payload that needs feature level 4
+	Version5 = 8 // a payload that needs feature level 5
 )
 
 // ErrNewer is wrapped by the error for data that only a newer release can read.
@@ -56,6 +61,8 @@ func LevelOf(payload []byte) Level {
 			return Level3
 		case Version4:
 			return Level4
+		case Version5:
+			return Level5
 		}
 	}
 	return Level1
@@ -102,7 +109,9 @@ func readEntryLevel(d *codec.Decoder) Level {
 // the given feature level. A data group learns the level from them.
 func entryVersion(level Level) byte {
 	switch {
-	case level >= Level4:
+	case level >= Level5:
+		return Version5
+	case level == Level4:
 		return Version4
 	case level == Level3:
 		return Version3

@@ -306,7 +306,7 @@ func TestCheckpointSectionsThatAreRefused(t *testing.T) {
 		"section 1 is out of order":    {Version2, tagLevel, 1, 2, tagLevel, 1, 2, 0},
 		"the feature level is missing": {Version2, 0},
 		"partition 7 does not exist":   {Version2, tagLevel, 1, 2, tagChannels, 1, 7, 0},
-		"it needs feature level 5":     {Version2, tagLevel, 1, 5, 0},
+		"it needs feature level 6":     {Version2, tagLevel, 1, 6, 0},
 	} {
 		_, err := LoadGroup(append(head, rest...), nil)
 		if err == nil || !strings.Contains(err.Error(), want) || errors.Is(err, ErrNewer) != strings.Contains(want, "needs") {

@@ -56,8 +56,11 @@ type Group struct {
 	// does not propose one, so the simulator reports it.
 	Anomaly string
 	work    Work
+	fresh   freshOffsets
 
+	young     keyCount
 	unindexed []*Partition // see IndexKeys
+	recording []*Finishes  // see RecordFinishes
 }
 
 // Partition is one log of messages and the channels that read it.
@@ -75,6 +78,7 @@ type Partition struct {
 	History
 	removals tally.Removals // see Removals; zero below feature level 3
 	private  Offsets        // the stored messages that belong to one channel; empty below feature level 3
+	unused   Offsets        // the offsets that were skipped after a restore
 
 	// The remaining fields only speed up searches. They are not replicated.
 	byID       map[uint32]*Channel
@@ -98,7 +102,7 @@ type Channel struct {
 	Watermark uint64 // every message delivered so far has an offset below this
 	AsOf      int64  // timestamp of the channel's latest delivery progress entry, in ns
 	Finished  Offsets
-	Attempts  ByOffset[uint16] // delivery counts of unfinished messages by offset; only counts of 2 or more
+	Attempts  ByOffset[uint16] // delivery counts of unfinished messages by offset; only counts other than 1
 	// Due holds, by offset, the due times of unfinished messages that were requeued, or
 	// were published with a delay and have been delivered.
 	Due ByOffset[int64]
@@ -190,6 +194,7 @@ func (ch *Channel) Floor() uint64 { return ch.Finished.Next(ch.Start) }
 type Applied struct {
 	Partition *Partition
 	From      uint64     // offset of the first message that a publish stored or a control entry affected
+	Unused    uint64     // number of offsets before From that the partition has just skipped, because it was restored
 	Deferred  bool       // some messages of the publish have a delay
 	Full      bool       // the publish stored nothing, because the partition has run out of offsets
 	Skipped   []Skipped  // idempotent publishes in the entry that were not stored
@@ -206,10 +211,17 @@ type Applied struct {
 // Apply applies one entry, given the position of its payload in the journal. An entry for a
 // partition that has been dropped has no effect.
 func (g *Group) Apply(kind uint8, payload []byte, where journal.Position) (Applied, error) {
+	if LevelOf(payload) >= Level5 && g.Level < Level5 {
+		g.assumeForgottenKeys()
+	}
 	if level := LevelOf(payload); level >= Level3 { // the rules of this level hold for the entry itself
 		g.Level = max(g.Level, level)
 	}
+	before := g.LogTime
 	done, err := g.apply(kind, payload, where)
+	if g.Level >= Level5 && g.LogTime/second != before/second {
+		g.limitOldKeys()
+	}
 	if level := LevelOf(payload); err == nil && level > Level1 {
 		g.Level = max(g.Level, level)
 	}
@@ -303,7 +315,7 @@ func (g *Group) openPartition(e PartitionOpen) *Partition {
 	}
 	t := g.tuning()
 	p := &Partition{ID: e.Partition, Topic: e.Topic, Next: t.FirstOffset, KeepFrom: t.FirstOffset, work: &g.work}
-	p.Messages.Sizes = t.Index
+	p.Messages = index.Index{Sizes: t.Index, Partition: p.ID}
 	g.Partitions = append(g.Partitions, nil)
 	copy(g.Partitions[i+1:], g.Partitions[i:])
 	g.Partitions[i] = p
@@ -318,6 +330,7 @@ func (g *Group) openChannel(e ChannelOpen) Applied {
 	ch := &Channel{ID: e.Channel, Name: e.Name, Start: p.NewChannelStart()}
 	ch.tune(g.tuning())
 	ch.Finished = p.gaps.stream(Span{ch.Start, MaxOffset}, p.work).collect(ch.Finished.block)
+	ch.Finished.includeFrom(&p.unused, Span{ch.Start, MaxOffset})
 	p.addChannel(ch)
 	p.dropOldGaps()
 	return Applied{Partition: p, Opened: ch}
@@ -336,10 +349,11 @@ func (g *Group) closeChannel(e ChannelClose) Applied {
 		return done
 	}
 	ch := p.Channel(e.Channel)
-	g.count(&p.removals, tally.ChannelDeleted, ch.unfinishedBelow(p.End()))
+	g.count(&p.removals, tally.ChannelDeleted, p.unfinished(ch))
 	p.removeChannel(ch)
 	if len(p.Channels) == 0 {
 		p.KeepFrom = p.End() // messages published during a pause are kept for the next channel
+		p.gaps.includeFrom(&p.unused, Span{p.KeepFrom, MaxOffset})
 	}
 	g.releaseUnfinished(p, ch.Finished, ch.Floor(), p.Next)
 	done.Closed = []*Channel{ch}
@@ -502,7 +516,7 @@ func (x *Preload) LoadGroup(in []byte, keep Keeper) (*Group, error) {
 	t := g.tuning()
 	for range d.Count(8) {
 		p := &Partition{ID: d.Uint32(), Topic: d.Word(), Next: d.Uint(), Bytes: d.Int(), KeepFrom: d.Uint(), Paused: d.Uint() != 0, pausedAt: d.Uint(), work: &g.work}
-		p.Messages.Sizes = t.Index
+		p.Messages = index.Index{Sizes: t.Index, Partition: p.ID}
 		if last := len(g.Partitions); last > 0 && g.Partitions[last-1].ID >= p.ID {
 			d.Fail(fmt.Errorf("partitions are out of order"))
 		}
@@ -538,7 +552,7 @@ func decodeChannel(d *codec.Decoder, t Tuning) *Channel {
 	ch := &Channel{ID: d.Uint32(), Name: d.Word(), Paused: d.Uint() != 0, Start: d.Uint(), Watermark: d.Uint(), AsOf: d.Int()}
 	ch.tune(t)
 	ch.Finished = offsetsOf(decodeSpans(d), t.BlockSpans)
-	for _, x := range decodeAttempts(d) {
+	for _, x := range decodeAttempts(d, 0) {
 		ch.Attempts.Set(x.Offset, x.Count)
 	}
 	for _, x := range decodeDueTimes(d) {

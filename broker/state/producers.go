@@ -28,7 +28,8 @@ const (
 	// MaxProducers is the number of producers, and so of idempotency keys, that the
 	// partitions of a data group remember together, except for those with a Deduplication. It
 	// bounds the checkpoint. When it is exceeded, the topic that has the most forgets the half
-	// that published longest ago. Below feature level 3, a partition does.
+	// that published longest ago. Below feature level 3, a partition does. From level 5 on,
+	// Group.limitOldKeys applies instead.
 	MaxProducers = 32768
 	// producerStride is the number of producers that a partition gains between two checks of
 	// MaxProducers, each of which visits all partitions of the group.
@@ -78,6 +79,7 @@ const (
 	TopicPaused                       // the publish is for one channel, and the partition is paused
 	NeverFits                         // the publish has more messages than Retention.MaxLength
 	Rerouted                          // the publish is idempotent, and its topic has grown since it was routed
+	Forgotten                         // the publish is a retry, and the partition may have forgotten its first attempt
 )
 
 // admit decides whether an idempotent publish is new. If so, it records that the publish is
@@ -88,6 +90,8 @@ func (g *Group) admit(p *Partition, r Run, logTime int64) (skipped Skipped, isNe
 	last, known := p.keys.find(s.Producer)
 	next := last.first + last.count
 	switch {
+	case !known && r.Since != 0 && p.MayHaveForgotten(r.Since, logTime):
+		return Skipped{Reason: Forgotten}, false
 	case !known || s.Epoch > last.epoch:
 	case s.Epoch < last.epoch:
 		return Skipped{Reason: Fenced}, false
@@ -103,6 +107,7 @@ func (g *Group) admit(p *Partition, r Run, logTime int64) (skipped Skipped, isNe
 	switch p.keys.add(x.append(make([]byte, 0, 64)), logTime, g.keyChunkBytes()); {
 	case p.hasWindow():
 		p.keys.keepNewest(p.keyLimit())
+	case g.Level >= Level5: // see limitOldKeys
 	case known || p.keys.count%max(1, producerStride*g.maxProducers()/MaxProducers) != 0:
 	case r.Width != 0:
 		g.limitTopics()

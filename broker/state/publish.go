@@ -16,11 +16,12 @@ import (
 //
 //	level 1   version · log time · partition · delay · message…
 //	level 2   version · log time · partition · run…
-//	run       flags · [delay] · [producer · epoch · first sequence number] · [channel] · [width] · count · message…
+//	run       flags · [delay] · [producer · epoch · first sequence number] · [channel] · [width] · [since] · count · message…
 //	message   length · checksum, 4 bytes · stored bytes (see Content)
 //
 // A run holds the messages of one command, which are stored all or not at all. A level 1
-// entry is read as a single run. An entry that has a run with a width needs feature level 3.
+// entry is read as a single run. An entry that has a run with a width needs feature level 3,
+// and one with Run.Since level 5.
 type publish struct {
 	Partition uint32
 	LogTime   int64 // the messages' timestamp: the group's clock when the leader accepted the entry, in ns
@@ -45,6 +46,9 @@ type Run struct {
 	// Width is the partition count with which an idempotent publish was routed, or
 	// MaxTopicPartitions if it named its partition. It is 0 below feature level 3.
 	Width int
+	// Since is, for a retry of an idempotent publish, a log time before which no attempt was stored.
+	// It is 0 for any other publish, and below feature level 5.
+	Since int64
 }
 
 // The flags in the header of a publish command (a Run). Each says that an optional field is
@@ -54,6 +58,7 @@ const (
 	hasSequence
 	hasChannel
 	hasWidth
+	hasSince
 	runFlags = 1<<iota - 1
 )
 
@@ -105,7 +110,7 @@ const (
 // 2. Exactly r.Count messages must follow.
 func (r Run) Append(dst []byte) []byte {
 	idempotent := r.Sequence.Producer != ""
-	dst = codec.AppendUint(dst, codec.Bit(r.Delay != 0)*hasDelay|codec.Bit(idempotent)*hasSequence|codec.Bit(r.Channel != 0)*hasChannel|codec.Bit(r.Width != 0)*hasWidth)
+	dst = codec.AppendUint(dst, codec.Bit(r.Delay != 0)*hasDelay|codec.Bit(idempotent)*hasSequence|codec.Bit(r.Channel != 0)*hasChannel|codec.Bit(r.Width != 0)*hasWidth|codec.Bit(r.Since != 0)*hasSince)
 	if r.Delay != 0 {
 		dst = codec.AppendInt(dst, r.Delay)
 	}
@@ -117,6 +122,9 @@ func (r Run) Append(dst []byte) []byte {
 	}
 	if r.Width != 0 {
 		dst = codec.AppendUint(dst, uint64(r.Width))
+	}
+	if r.Since != 0 {
+		dst = codec.AppendInt(dst, r.Since)
 	}
 	return codec.AppendUint(dst, r.Count)
 }
@@ -222,7 +230,7 @@ func (e *publish) nextRun(rest *codec.Decoder) Run {
 	}
 	var r Run
 	flags := rest.Uint()
-	if flags&^runFlags != 0 || flags&hasWidth != 0 && e.level < Level3 {
+	if flags&^runFlags != 0 || flags&hasWidth != 0 && e.level < Level3 || flags&hasSince != 0 && e.level < Level5 {
 		rest.Fail(fmt.Errorf("a run of messages has unknown flags %#x", flags))
 	}
 	if flags&hasDelay != 0 {
@@ -238,6 +246,9 @@ func (e *publish) nextRun(rest *codec.Decoder) Run {
 	}
 	if flags&hasWidth != 0 {
 		r.Width = decodeWidth(rest)
+	}
+	if flags&hasSince != 0 {
+		r.Since = rest.Int()
 	}
 	if r.Count = uint64(rest.Count(1 + 4)); r.Count == 0 {
 		rest.Fail(fmt.Errorf("a run has no messages"))
@@ -265,7 +276,8 @@ func (g *Group) publish(e publish, where journal.Position) Applied {
 	if p == nil {
 		return Applied{}
 	}
-	done := Applied{Partition: p, From: p.Next, Deferred: e.longest != 0}
+	unused := g.skipUsed(p)
+	done := Applied{Partition: p, From: p.Next, Unused: unused, Deferred: e.longest != 0}
 	if done.Full = p.Next+e.count > MaxOffset; done.Full {
 		return done
 	}

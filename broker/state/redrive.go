@@ -66,9 +66,10 @@ func (g *Group) redrive(payload []byte, where journal.Position) (Applied, error)
 		g.guards().Add(guard.RedriveEntryOutdated)
 		return Applied{}, nil
 	}
+	unused := g.skipUsed(target)
 	done := Applied{
-		Partition: target, From: target.Next, Affected: g.removeMessage(p, e.Offset, tally.Redriven),
-		Moved: &Move{Partition: p.ID, Channel: e.Channel, Offset: e.Offset, published: e.Published, redriven: true, death: e.Death, stored: e.Stored, sum: e.Sum},
+		Partition: target, From: target.Next, Unused: unused, Affected: g.removeMessage(p, e.Offset, tally.Redriven),
+		Moved: &Move{Partition: p.ID, Channel: e.Channel, Offset: e.Offset},
 	}
 	g.store(target, published{Body: e.Stored, Sum: e.Sum, At: len(payload) - len(e.Stored)}, e.LogTime, where)
 	g.reserve(target, e.Channel, Span{done.From, target.Next})

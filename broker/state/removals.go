@@ -42,11 +42,8 @@ func (p *Partition) Removals() tally.Removals {
 	return r
 }
 
-// unfinishedBelow returns the number of the channel's unfinished messages, given an offset that
-// is above all finished ones.
-func (ch *Channel) unfinishedBelow(end uint64) int64 {
-	return int64(end-ch.Start) - ch.Finished.Count()
-}
+// unfinished returns the number of a channel's visible messages that it has not finished.
+func (p *Partition) unfinished(ch *Channel) int64 { return p.Extent(ch) - ch.Finished.Count() }
 
 // appendRemovals encodes the number of causes that have a count, and then each with its count.
 func appendRemovals(dst []byte, r *tally.Removals) []byte {

@@ -152,7 +152,7 @@ func (p *Partition) WaitingFrom(offset uint64) int64 {
 
 // LengthOf returns the number of a channel's messages that count toward Retention.MaxLength.
 func (p *Partition) LengthOf(ch *Channel) int64 {
-	return ch.unfinishedBelow(p.Next) - ch.Replaying()
+	return int64(p.Next-ch.Start) - ch.Finished.Count() - ch.Replaying()
 }
 
 // room returns how many more messages the partition accepts.

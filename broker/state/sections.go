@@ -162,7 +162,7 @@ func (g *Group) sections() []section {
 			})
 		}
 	}
-	return []section{{tagChannels, channels}, {tag: tagProducers}, g.tombstoneSection(), g.historySection(), g.removalsSection(), g.replaySection(), g.sparedSection()}
+	return []section{{tagChannels, channels}, {tag: tagProducers}, g.tombstoneSection(), g.historySection(), g.removalsSection(), g.replaySection(), g.sparedSection(), g.freshSection(), g.forgottenSection()}
 }
 
 func (g *Group) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
@@ -176,6 +176,14 @@ func (g *Group) loadRecord(tag uint64, d *codec.Decoder) (known bool) {
 	}
 	if tag == tagSpared {
 		g.loadSpared(d)
+		return true
+	}
+	if tag == tagFresh {
+		g.loadFresh(d)
+		return true
+	}
+	if tag == tagForgotten {
+		g.loadForgotten(d)
 		return true
 	}
 	if tag == tagReplay {

@@ -239,7 +239,7 @@ type Request struct {
 
 	Setting string // Name of the setting for ReqGet, ReqSet and ReqUnset.
 	Value   []byte // JSON value for ReqSet.
-	Backup  uint64 // Identifies the backup that a ReqCheckpoint or ReqCopy belongs to; see Checkpoint.Backup.
+	Backup  uint64 // Identifies the backup that a request belongs to; see Checkpoint.Backup.
 
 	Trace   []nsq.Header // For ReqPublish, the request's traceparent, and its tracestate if it has one.
 	Batch   []Request    // For ReqBatch; not empty.

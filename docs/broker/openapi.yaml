@@ -488,8 +488,8 @@ paths:
       summary: Replace a topic's deduplication window
       description: |
         A key is remembered for `window` after the publish that stored it, and no longer. No other topic can
-        shorten the window. Without a window, the topics of a data group share 32,768 keys. Beyond that, the
-        topic with the most keys there forgets their older half.
+        shorten the window. Without a window, a key lasts at least 30 s, and the topics of a data group share
+        32,768 older keys. Beyond that, the topics with the most of them forget their oldest.
       tags: [topics]
       x-permission: [admin]
       parameters:
@@ -731,8 +731,8 @@ paths:
           messages that are not due yet.
 
         Consumers stay connected. The messages that they hold are taken back, and a late `FIN` for one of them
-        fails. A message that stays may count one attempt, but no failure, for a delivery that never reached its
-        consumer. From the position on, attempts, failure counts and requeue delays start again, but a message
+        fails. A message that stays counts no failure for that, and an attempt only if its leader had sent
+        it. From the position on, attempts, failure counts and requeue delays start again, but a message
         that was published with a delay is still never early. Without `max_age` or `max_bytes`, only the
         messages that some channel has not finished are left to replay.
 
@@ -1343,7 +1343,7 @@ components:
       required: [window]
       properties:
         window: {$ref: "#/components/schemas/Duration", description: The duration for which an idempotency key is remembered.}
-        max_keys: {type: integer, maximum: 1000000, default: 100000}
+        max_keys: {type: integer, maximum: 1000000, default: 1000000}
     TopicDeduplication:
       type: object
       required: [topic, deduplication]

@@ -57,7 +57,7 @@ func (e extensions) capabilities() nsq.Capabilities {
 	if e == (extensions{}) {
 		return 0
 	}
-	return nsq.AllCapabilities &^ (nsq.CapCauses | nsq.CapOrigin | nsq.CapAuth)
+	return nsq.AllCapabilities &^ (nsq.CapCauses | nsq.CapOrigin | nsq.CapAuth | nsq.CapRetries)
 }
 
 // giveBack requeues, postpones or rejects a message.

@@ -246,7 +246,7 @@ func (t *topic) changeDeduplication(then func()) {
 		return
 	}
 	var body object
-	record.Window, record.MaxKeys = pick(t.draws, drawDuration(t.draws), t.draws.Between(1, 5)*second, hour), 100_000
+	record.Window, record.MaxKeys = pick(t.draws, drawDuration(t.draws), t.draws.Between(1, 5)*second, hour), 1_000_000
 	if body.add("window", formatDuration(record.Window)); t.draws.Permille(500) {
 		record.MaxKeys = int(t.draws.Between(1, 40))
 		if t.draws.Permille(300) {

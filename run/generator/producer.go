@@ -47,6 +47,8 @@ type publish struct {
 	extension nsq.Extension
 	overTCP   bool
 	tries     int
+	firstSent int64
+	insists   bool // the broker has doubted a retry, so the next ones state no age
 }
 
 // sentPublish is a publish that waits for its response on a TCP connection.
@@ -183,6 +185,9 @@ func (p *publisher) drawExtension(x *publish) {
 // publish sends a request, and repeats it if that is safe and may help. It also repeats some
 // idempotent requests that have succeeded.
 func (p *publisher) publish(x *publish, then func()) {
+	if x.tries == 0 {
+		x.firstSent = p.world.Now()
+	}
 	x.tries++
 	send := p.publishOverHTTP
 	if x.overTCP {
@@ -200,6 +205,7 @@ func (p *publisher) publish(x *publish, then func()) {
 			again = idempotent && p.drawn && p.draws.Permille(80)
 		case queue.Unknown:
 			again = idempotent
+			x.insists = x.insists || result.Code == "KEY_FORGOTTEN"
 		case queue.Refused:
 			again = isTemporary(result.Code)
 		}
@@ -285,6 +291,9 @@ func (p *publisher) publishOverTCP(x *publish, then func(queue.Result)) {
 	number := p.begin(record, p.link.broker)
 	p.waiting = append(p.waiting, sentPublish{number, then})
 	extension := x.extension
+	if x.tries > 1 && !x.insists && extension.IdempotencyKey != "" && p.level >= 5 {
+		extension.AgeMS = 1 + (p.world.Now()-x.firstSent)/millisecond
+	}
 	if record.Delay > 0 {
 		extension.Headers = append(slices.Clip(extension.Headers), nsq.Header{Name: []byte(nsq.DelayField), Value: strconv.AppendInt(nil, record.Delay/millisecond, 10)})
 	}

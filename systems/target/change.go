@@ -16,4 +16,4 @@ const (
 )
 
 // MaxLevel is the highest feature level of Pestle's own broker.
-const MaxLevel = 4
+const MaxLevel = 5

@@ -2,8 +2,9 @@
 //
 // # What a backup has
 //
-// A backup has every message that was acknowledged before the backup began and that some channel
-// has not finished when it ends. It also keeps:
+// A backup has every message that was acknowledged and unfinished when it began, whatever happens to
+// that message while the backup runs. If a consumer publishes a result and then finishes its input,
+// the backup has at least one of the two. It also keeps:
 //
 //   - the topics with their partitions and recent idempotency keys, the channels, and whether each
 //     is paused;
@@ -12,21 +13,18 @@
 //   - the topics' retention limits, and the finished messages that they retain for a replay;
 //   - the due times of deferred and requeued messages. The time until the restore counts toward
 //     their delay, as downtime does;
-//   - policies, failure counts and running redrives. A message that becomes a dead letter or is
-//     redriven while the backup runs is restored where it was at the start.
+//   - policies, failure counts and running redrives.
 //
 // It does not have:
 //
-//   - messages that were published after it began, except for a few at its start;
+//   - what was published or changed after its first byte was sent;
 //   - ephemeral channels, the messages that only they need, and ephemeral topics whose channels
 //     are all ephemeral;
-//   - topics, channels and messages that were deleted or emptied while it ran;
+//   - what an operator or a retention limit removed before its first byte was sent;
 //   - the cluster's members, and the brokers' flags.
 //
-// A message that was in flight is delivered again after a restore. One that was finished while the
-// backup ran may or may not be. This matters if a consumer publishes a result and then finishes
-// its input: the backup may have neither message. For a copy of one instant, pause such channels
-// until the backup is done.
+// A message that was in flight, or was finished while the backup ran, is delivered again after a
+// restore.
 //
 // # When a backup fails
 //
@@ -37,6 +35,10 @@
 //
 // Start again after the backup is truncated, which means that the node stopped or the connection
 // broke.
+//
+// The node keeps its journal files until the backup has copied their messages, so its journal grows
+// by what is published meanwhile. If the disk fills up, the node frees those files, and the backup
+// fails with BACKUP_INTERRUPTED. Write the backup to a fast local disk first, or free some space.
 //
 // # When a restore goes wrong
 //
@@ -57,9 +59,16 @@
 //   - One node of a running restored cluster is restored again. It goes into quarantine. Replace
 //     it.
 //
-// New messages get IDs after those of all messages that were published before the backup began.
-// The IDs that the old cluster gave out after that are used again, so consumers that remember
-// message IDs must forget the ones from that time.
+// # Message IDs after a restore
+//
+// Restored messages keep their IDs. Before a partition stores its first new message, it skips the
+// offsets that the old cluster, or an earlier restore of the same backup, may have used. That needs
+// feature level 5, and clocks that are about right.
+//
+// The first restore of a fresh backup skips 4 billion offsets, and 1.5 million more for each second
+// since the backup. That rate halves after 1, 3, 7, 15 days and so on. IDs can therefore repeat only
+// if one partition has sustained a higher rate, or if the ranges of restores from different backups
+// meet by chance (broker/state/fresh.go).
 //
 // # A backup from a survivor's directory
 //
@@ -70,8 +79,8 @@
 //     committed. A request whose outcome was unknown may therefore have taken effect.
 //   - What only the lost nodes had is gone. A survivor can be behind in one group and current in
 //     the others, so the command prints each data group's topics and the time from which producers
-//     must send again. Messages that were finished in that time are delivered again, and the IDs
-//     of lost messages are used again.
+//     must send again. Messages that were finished in that time are delivered again. A consumer's
+//     result can be gone although its input is finished in another group.
 //   - If several nodes survive, repeat --data-path to get the most recent log of each group.
 //   - If the journal is damaged, --allow-unreadable skips damaged message bodies. If the command
 //     cannot open the journal at all, use salvage.
@@ -80,8 +89,7 @@
 //
 //   - The memory that a backup or restore needs does not depend on the number of waiting messages.
 //     It does grow with the number of topics and channels, of requeued messages, and of gaps
-//     between finished messages. Messages that die or are redriven meanwhile stay in memory until
-//     they are copied, up to a limit.
+//     between finished messages.
 //   - Every backup is a full one, and a restore takes all of its topics.
 //   - A restore reads the file twice. A backup that arrives through a pipe is first copied to
 //     $TMPDIR.
@@ -92,17 +100,21 @@
 //
 // The node that is asked takes these steps:
 //
-//  1. For each group, it commits a "barrier", an entry that has no effect, and waits until it has
-//     applied that entry itself. It then has everything that the group had committed before. A
+//  1. It starts to keep every message, and to record which ones consumers finish.
+//  2. For each data group, it commits a "barrier", an entry that has no effect, and waits until it
+//     has applied that entry itself. It then has everything that the group had committed before. A
 //     node that is cut off cannot complete this step.
-//  2. After each barrier, it takes a checkpoint of the group: its channels, what they have
-//     finished, and where each topic ends.
-//  3. It reads the unfinished messages from its journal, at most 256 KiB or 2,048 messages at a
-//     time, and only as fast as the client receives them. It keeps no files from being compacted
-//     or recycled. A message that every channel has finished meanwhile is left out, and the
-//     restore marks it as finished.
+//  3. After each barrier, it takes a checkpoint of the group, in which the finishes since step 1
+//     are undone. Any finish that remains was committed before step 1, and so was the result that
+//     its consumer had published. Every barrier comes later, so the backup has that result.
 //  4. After a last barrier, it takes a checkpoint of the metadata. The restore completes the
 //     creations and deletions that happened between the checkpoints.
+//  5. It reads the messages that the checkpoints need from its journal, at most 256 KiB or 2,048
+//     messages at a time, and only as fast as the client receives them. It lets go of each once it
+//     is copied (broker/internal/storage/hold.go).
+//
+// If a snapshot replaces a group before step 3, the backup starts again. Releases before 0.11.0 left
+// out the messages that were finished during step 5, and the restore marks those as finished.
 //
 // A backup from a directory replays the journal, and takes the same steps without the barriers. If
 // the metadata is behind a data group, it adopts the topics, channels and settings that the group

@@ -57,10 +57,26 @@ func (c *Contents) Restoration(cfg step.Config) (*Restoration, error) {
 		FirstFile: 1, FileSize: cfg.FileSize, Salt: cfg.Salt, Identity: id.Record(), Stamps: c.walls, LogTime: taken, WallTime: taken,
 		Checkpoints: consensus.InitialRecords(0, voters, id.Cluster, meta.Checkpoint()),
 	}
-	for i, g := range c.shared.Groups {
+	groups := c.shared.Groups
+	if meta.Level >= state.Level5 {
+		groups = c.shared.WithFreshOffsets(c.knownUpTo())
+	}
+	for i, g := range groups {
 		w.Checkpoints = append(w.Checkpoints, consensus.InitialRecords(uint32(i+1), voters, id.Cluster, g.Checkpoint())...)
 	}
 	return &Restoration{c, w}, nil
+}
+
+// knownUpTo returns, for each data group, the log time from which the backup may lack its messages.
+func (c *Contents) knownUpTo() (times []int64) {
+	for i, g := range c.shared.Groups {
+		at := cmp.Or(g.LogTime, c.walls[i])
+		if c.origin.LastWrite != 0 { // the group's clock has gone on since the nodes stopped
+			at -= max(0, c.walls[i]-c.origin.LastWrite)
+		}
+		times = append(times, max(0, at))
+	}
+	return times
 }
 
 // Size returns about how many bytes the journal takes.

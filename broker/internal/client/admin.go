@@ -12,8 +12,8 @@ type admin struct {
 	node
 	ops *operations
 
-	early          []*step.Request                  // HTTP requests that arrived before recovery finished
-	backups        []*backupMoves                   // the moved messages that running backups need
+	early          []*step.Request // HTTP requests that arrived before recovery finished
+	backups        []*runningBackup
 	awaitingCopies map[settingKey][]*settingRequest // requests whose setting has not reached every partition yet
 	buried         map[uint32]state.Tombstone       // the tombstone that was last proposed to each group
 }

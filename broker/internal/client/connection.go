@@ -37,6 +37,7 @@ type Conn struct {
 	toShare []sharedUse // the shared bodies in the output that was not flushed yet
 	sharing []sharedUse // those that were flushed, and that the network has not accepted yet
 
+	opened   int64 // monotonic time
 	heard    int64 // monotonic time of the last input
 	progress int64 // monotonic time when output was last sent or started waiting
 	beat     int64 // monotonic time of the next heartbeat
@@ -54,7 +55,7 @@ type Conn struct {
 func (c *connections) Opened(now step.Time, ev step.Event) {
 	cn := &Conn{
 		core: c, id: ev.Conn, remote: ev.Text, session: nsq.NewSession(c.Config.Limits, ev.Text),
-		heard: now.Mono, connected: now.Wall,
+		opened: now.Mono, heard: now.Mono, connected: now.Wall,
 	}
 	cn.Client = cn
 	cn.session.ShareBuffers(&c.Spares.Pool)

@@ -60,8 +60,11 @@ func (c *operations) advancePublish(op *operation, t *state.Topic, fx *step.Effe
 	if op.traced != nil && c.Meta.Level >= state.Level2 {
 		op.extension = op.traced
 	}
+	if width != 0 && c.refuseKey(op, t, x, fx) {
+		return true
+	}
 	op.number = number
-	c.proposePublish(op, x, only.ID, width, fx)
+	c.proposePublish(op, x, state.Run{Channel: only.ID, Width: width, Since: c.firstSent(op, x.Group)}, fx)
 	return true
 }
 
@@ -109,15 +112,17 @@ func noPartition(topic string, number, width int) string {
 }
 
 // proposePublish adds an operation's messages to the partition's pending publish entry.
-// Unless channel is 0, only the channel with that ID receives them. The width is for
-// state.Run.Width.
-func (c *operations) proposePublish(op *operation, to state.Placement, channel uint32, width int, fx *step.Effects) {
+// The run has the fields Channel, Width and Since.
+func (c *operations) proposePublish(op *operation, to state.Placement, run state.Run, fx *step.Effects) {
 	size, overhead := state.RunHead, state.MessageHead
-	if channel != 0 {
+	if run.Channel != 0 {
 		size += binary.MaxVarintLen32
 	}
-	if width != 0 {
+	if run.Width != 0 {
 		size += binary.MaxVarintLen16
+	}
+	if run.Since != 0 {
+		size += binary.MaxVarintLen64
 	}
 	if x := op.extension; x != nil {
 		size += state.KeySequenceSize
@@ -134,7 +139,7 @@ func (c *operations) proposePublish(op *operation, to state.Placement, channel u
 		c.published(op, fx)
 		return
 	}
-	c.consensus.EntryFor(to, step.Nanos(op.deferMS), size).AddRouted(op, op.bodies, op.extension, channel, width)
+	c.consensus.EntryFor(to, step.Nanos(op.deferMS), size).AddRouted(op, op.bodies, op.extension, run)
 	op.bodies, op.extension = nil, nil
 	op.noteProposed()
 }
@@ -187,6 +192,9 @@ func (c *operations) published(op *operation, fx *step.Effects) {
 		return
 	case state.Rerouted:
 		c.deny(op, codePartitionsChanged, "topic "+op.topic+" got more partitions while the publish was on its way: nothing was stored; try again", fx)
+		return
+	case state.Forgotten:
+		c.denyForgotten(op, fx)
 		return
 	case state.TooLong:
 		c.deny(op, CodeTopicFull, "topic "+op.topic+" has reached its max_length: nothing was stored; try again when its consumers have caught up", fx)

@@ -8,7 +8,7 @@ import (
 	"pestle/broker/step"
 )
 
-// These fields are not totals. Times: Conn.heard, Conn.progress, Conn.beat, Conn.connected,
+// These fields are not totals. Times: Conn.opened, Conn.heard, Conn.progress, Conn.beat, Conn.connected,
 // connections.declinedTLSLogged. Statistics that only grow: Conn.flushed, Conn.published, connections.declinedTLS.
 // Used only during a stop: connections.holders. Emptied in every step: connections.samplers,
 // Conn.skipped. Positions: watch.cursors, watch.first.

@@ -89,7 +89,7 @@ func (c *Consensus) relieveFullFollowers(s *Replica, peers []replica.Peer, fx *s
 	last, stored := s.relief, int64(0)
 	for _, p := range c.Group(s.ID).Partitions {
 		c.Work++
-		stored += int64(p.Next - p.NextNeeded(0))
+		stored += p.Published(p.NextNeeded(0), p.Next)
 	}
 	if (c.Ticks >= last.at+last.pause || 2*stored < last.stored) && s.Log.Trim(0, upTo) {
 		fx.Point(step.PointLogTrimmed)

@@ -31,9 +31,9 @@ func (c *Consensus) wouldWasteRoom(s *Replica) bool {
 // lackedBytes estimates the size of the messages that this node lacks in a partition of the incoming
 // snapshot, from the average size of those since its own last one. It stops counting above limit.
 func (c *Consensus) lackedBytes(s *Replica, p *state.Partition, limit int64) (bytes int64) {
-	count, total := int64(p.Next), p.Bytes
+	count, total := p.Published(0, p.Next), p.Bytes
 	if own := c.Group(s.ID).Partition(p.ID); own != nil {
-		count, total = count-int64(own.Next), total-own.Bytes
+		count, total = count-own.Published(0, own.Next), total-own.Bytes
 	}
 	for at := c.nextMissing(s, p); at < p.Next && bytes <= limit; at = p.NextNeeded(at + 1) {
 		bytes += total/count + state.CopyOverhead

@@ -146,7 +146,7 @@ func (c *Consensus) pendingMessages() (n uint64) {
 	for _, s := range c.Replicas {
 		if a := s.Incoming; a != nil && a.complete() {
 			for _, p := range a.parts[a.at:] {
-				n += p.Next - min(p.Next, c.nextMissing(s, p))
+				n += uint64(p.Published(min(p.Next, c.nextMissing(s, p)), p.Next))
 			}
 		}
 	}

@@ -135,7 +135,7 @@ func (q *requests) part(p *state.Partition, missing uint64) *requestedPart {
 	}
 	r := q.parts[p.ID]
 	if r == nil {
-		r = &requestedPart{Partition: p, mean: uint64(p.Bytes)/max(p.Next, 1) + state.CopyOverhead}
+		r = &requestedPart{Partition: p, mean: uint64(p.Bytes/max(p.Published(0, p.Next), 1)) + state.CopyOverhead}
 		q.parts[p.ID] = r
 	}
 	if len(r.ranges) == 0 {

@@ -536,6 +536,16 @@ func (c *Delivery) Published(now step.Time, done state.Applied, o consensus.Outc
 	o.Answer(fx)
 }
 
+// SkippedOffsets counts the offsets that a restored partition has just skipped as finished.
+func (c *Delivery) SkippedOffsets(done state.Applied) {
+	c.Work.Add(len(done.Partition.Channels))
+	for _, shared := range done.Partition.Channels {
+		if ch := c.Channel(done.Partition.ID, shared.ID); ch.leads {
+			ch.done += int64(done.Unused)
+		}
+	}
+}
+
 // Controlled updates the node-local channels after a Control entry was applied, and
 // responds to the request.
 func (c *Delivery) Controlled(now step.Time, done state.Applied, o consensus.Outcome, fx *step.Effects) {
@@ -556,7 +566,7 @@ func (c *Delivery) Controlled(now step.Time, done state.Applied, o consensus.Out
 			case e.Verb == state.ControlEmpty && e.Channel != 0:
 				c.restartDelivery(now, ch)
 			case e.Verb == state.ControlEmpty:
-				ch.done += int64(p.End() - done.From)
+				ch.done += p.Published(done.From, p.End())
 			case e.Verb == state.ControlResume && e.Channel == 0:
 				c.parkFrom(now, ch, done.From)
 			}
@@ -602,7 +612,7 @@ func (c *Delivery) restartDelivery(now step.Time, ch *Channel) {
 
 // Stats returns the statistics of the channel and its consumers.
 func (ch *Channel) Stats() step.ChannelStats {
-	all, done := int64(ch.part.End()-ch.State.Start), ch.done
+	all, done := ch.part.Extent(ch.State), ch.done
 	if !ch.leads {
 		done = ch.State.Finished.Count()
 	}
@@ -612,7 +622,7 @@ func (ch *Channel) Stats() step.ChannelStats {
 		InFlight:      ch.inFlight,
 		Abandoned:     ch.absent.InFlight,
 		Deferred:      int64(len(ch.deferred)),
-		MessageCount:  all - int64(ch.State.Bypassed),
+		MessageCount:  ch.part.Published(ch.State.Start, ch.part.End()) - int64(ch.State.Bypassed),
 		Owner:         ch.ownerStats(),
 		PolicyStats:   ch.policyStats(),
 		Latency:       ch.recentLatencies(),
@@ -641,7 +651,7 @@ func (ch *Channel) hasDeliverable() bool {
 	if it := ch.ready.next(ch.retryingTooMany()); it != nil && !it.message().Corrupt {
 		return true
 	}
-	for o := ch.cursor; o < ch.part.End() && !ch.retryingTooMany(); o++ {
+	for o := ch.cursor; o < ch.part.End() && !ch.retryingTooMany(); o = ch.State.Finished.Next(o + 1) {
 		if m, stored := ch.part.Messages.At(o); stored && !m.Corrupt && !ch.outOfLogOrder(m) && ch.State.Unfinished(o) {
 			return true
 		}

@@ -241,7 +241,7 @@ func (x *move) Failed(why string, fx *step.Effects) {
 	if it, ch, c := x.it, x.it.ch, x.it.ch.core; x.isCurrent() {
 		if recorded, _ := ch.State.Failures.Get(it.offset); recorded.Count != ch.failureOf(it.offset).count {
 			ch.pending.failures.changed[it.offset] = struct{}{}
-			ch.pending.noteAttempts(it)
+			c.noteAttempts(it)
 			c.noteRequeued(c.Now, it)
 		}
 		c.Config.Guards.Add(guard.MoveRepeated)

@@ -21,7 +21,8 @@
 //
 //   - the watermark, the offset up to which the channel has delivered;
 //   - the finished messages;
-//   - attempt counts of 2 or more;
+//   - attempt counts other than 1. From feature level 5 on, a message that waits for a disk read, or
+//     that another node has given back unsent, has not had that attempt;
 //   - the due times of requeued messages, and of deferred publishes that have been delivered once.
 //
 // The leader proposes a ledger entry 20 ms after the first change, or after 32 changes. Each

@@ -58,7 +58,7 @@ func (c *Delivery) expireIfOld(now step.Time, it *item, spared int64) bool {
 		return false
 	}
 	busy := int64(len(ch.Items) - ch.ready.Len() - 1) // in flight, or becoming dead letters
-	waiting := int64(ch.part.End()-ch.State.Start) - ch.done - busy - int64(len(ch.deferred)) - ch.State.Replaying()
+	waiting := ch.part.Extent(ch.State) - ch.done - busy - int64(len(ch.deferred)) - ch.State.Replaying()
 	cause, exceeded := exceededLimit(ch.part, it.message(), ch.State.ReplayedAt(it.offset), c.clock(ch).At(now), waiting-spared)
 	if exceeded {
 		c.expire(now, it, cause)

@@ -58,6 +58,7 @@ type item struct {
 	alone      bool      // the consumer holds no other message, because this one is a suspect
 	excused    bool      // the consumer has gone, but perhaps because of another message
 	framed     bool      // the message was passed to the consumer's connection
+	uncounted  bool      // the message waits in the outbox, so the ledger does not count this attempt yet
 	queued     int64     // bytes that the message adds to Consumer.queued while it is in the outbox
 	reading    uint64
 	from       journal.Position // journal position of the outstanding read of the body
@@ -110,6 +111,7 @@ func (c *Delivery) deliver(now step.Time, it *item, cn *Consumer, fx *step.Effec
 	cn.outbox = append(cn.outbox, it)
 	it.queued = int64(m.Size) + int64(nsq.MessageFrame)
 	cn.addQueued(it.queued)
+	it.uncounted = (m.Body == nil || len(cn.outbox) > 1) && c.correctsAttempts(ch)
 	c.noteDelivery(now, it, m.Due)
 	if m.Body == nil {
 		it.body = nil
@@ -149,6 +151,9 @@ func (c *Delivery) flushOutbox(now step.Time, cn *Consumer, fx *step.Effects) {
 		cn.Delivered++
 		c.witness(step.FactSent, it, cn, 0)
 		it.framed, it.body, it.started = true, nil, now.Mono
+		if it.uncounted {
+			c.correctAttempts(it)
+		}
 		c.Deadlines.After(&it.lease, now, cn.Client.Timeout(), it)
 		n++
 	}
@@ -251,7 +256,7 @@ func (c *Delivery) undeliver(it *item) {
 	if it.Attempts < state.MaxAttempts {
 		it.Attempts--
 	}
-	it.ch.pending.noteAttempts(it)
+	c.correctAttempts(it)
 	if it.Attempts == 0 {
 		delete(it.ch.pending.due, it.offset)
 	}

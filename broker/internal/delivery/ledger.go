@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -37,12 +38,13 @@ type ledgerPending struct {
 	expired   state.Offsets
 	expiredBy tally.Removals // the number of offsets in expired, by cause
 	// proposedDone holds the finished and the expired offsets of the uncommitted entry.
-	proposedDone [2][]state.Span
-	attempts     map[uint64]uint16
-	due          map[uint64]int64
-	failures     failures
-	suspects     map[uint64]struct{} // offsets of the messages that are delivered alone; not replicated
-	timer        step.Deadline
+	proposedDone     [2][]state.Span
+	proposedAttempts []state.Attempts // the attempt counts of that entry
+	attempts         map[uint64]uint16
+	due              map[uint64]int64
+	failures         failures
+	suspects         map[uint64]struct{} // offsets of the messages that are delivered alone; not replicated
+	timer            step.Deadline
 }
 
 // maxPendingChanges is the number of changes waiting for an uncommitted entry at which a
@@ -56,15 +58,40 @@ func newLedgerPending(watermark uint64) ledgerPending {
 	return ledgerPending{watermark: watermark, attempts: map[uint64]uint16{}, due: map[uint64]int64{}}
 }
 
-// noteAttempts records a message's delivery count if it is 2 or more. A count of 1 needs no
-// record, because every offset below the channel's delivery position (its watermark) counts
-// as delivered once.
-func (l *ledgerPending) noteAttempts(it *item) {
-	if it.Attempts < 2 {
-		delete(l.attempts, it.offset)
-		return
+// noteAttempts records how often a message has left the broker. A count of 1 needs a record only to
+// replace another, because every offset below the channel's delivery position (its watermark) counts
+// as delivered once. Below feature level 5, a count below 2 cannot be recorded.
+func (c *Delivery) noteAttempts(it *item) {
+	l, n := &it.ch.pending, it.Attempts
+	if it.uncounted {
+		n--
 	}
-	l.attempts[it.offset] = it.Attempts
+	if n >= 2 || c.correctsAttempts(it.ch) && (n == 0 || it.ch.hasRecordedAttempts(it.offset)) {
+		l.attempts[it.offset] = n
+	} else {
+		delete(l.attempts, it.offset)
+	}
+}
+
+// correctsAttempts reports whether the channel's ledger can hold every attempt count.
+func (c *Delivery) correctsAttempts(ch *Channel) bool {
+	return c.consensus.LevelFor(ch.group) >= state.Level5
+}
+
+// hasRecordedAttempts reports whether the replicated state has an attempt count for a message, or may get one.
+func (ch *Channel) hasRecordedAttempts(offset uint64) bool {
+	_, proposed := slices.BinarySearchFunc(ch.pending.proposedAttempts, offset, func(x state.Attempts, o uint64) int { return cmp.Compare(x.Offset, o) })
+	return proposed || ch.State.Attempts.Has(offset)
+}
+
+// correctAttempts records a message's attempt count after it has been sent late, or taken back.
+func (c *Delivery) correctAttempts(it *item) {
+	it.uncounted = false
+	c.noteAttempts(it)
+	_, recorded := it.ch.pending.attempts[it.offset]
+	if recorded && it.ch.leads && it.ch.pending.changes == 0 && c.correctsAttempts(it.ch) {
+		c.countChange(c.Now, it.ch)
+	}
 }
 
 // noteDelivery records a delivery for the channel's next progress entry. Normally it is
@@ -75,7 +102,7 @@ func (l *ledgerPending) noteAttempts(it *item) {
 func (c *Delivery) noteDelivery(now step.Time, it *item, due int64) {
 	l := &it.ch.pending
 	l.watermark = max(l.watermark, it.offset+1)
-	l.noteAttempts(it)
+	c.noteAttempts(it)
 	if due != 0 && it.Attempts == 1 {
 		l.due[it.offset] = due
 	}
@@ -112,12 +139,18 @@ func (c *Delivery) noteRequeued(now step.Time, it *item) {
 	c.noteChange(now, it.ch)
 }
 
-func (c *Delivery) noteChange(now step.Time, ch *Channel) {
+// countChange makes sure that the channel proposes an entry after ledgerDelay.
+func (c *Delivery) countChange(now step.Time, ch *Channel) {
 	ch.pending.changes++
 	if ch.pending.changes == 1 {
 		ch.pending.since, c.unwritten[ch.Key()] = now.Mono, ch
 		c.Deadlines.Set(&ch.pending.timer, now.Mono+ledgerDelay, ledgerTimer{c, ch})
 	}
+}
+
+// noteChange is like countChange, but may propose the entry at once.
+func (c *Delivery) noteChange(now step.Time, ch *Channel) {
+	c.countChange(now, ch)
 	if c.Config.Guards.AddIf(guard.LedgerMaxChanges, ch.pending.changes >= c.ledgerMaxChanges()) || now.Mono >= ch.pending.since+ledgerDelay { // the delay can already be over if the changes were waiting for journal space
 		c.proposeLedger(now, ch)
 	}
@@ -160,6 +193,7 @@ func (c *Delivery) proposeLedger(now step.Time, ch *Channel) {
 	}
 	l.changes, l.finished, l.expired = 0, state.Offsets{}, state.Offsets{}
 	l.proposedDone = [...][]state.Span{e.Finished, e.Expired}
+	l.proposedAttempts = e.Attempts
 	delete(c.unwritten, ch.Key())
 	clear(l.attempts)
 	clear(l.due)
@@ -179,7 +213,7 @@ func (c *Delivery) worthJournalSpace(now step.Time, ch *Channel) bool {
 		return true
 	}
 	finished := ch.pending.finished.Count() + ch.pending.expired.Count()
-	left := int64(ch.part.End()-ch.State.Start) - ch.done
+	left := ch.part.Extent(ch.State) - ch.done
 	return finished > 0 && now.Mono-ch.pending.since >= fullDiskDelay && finished*c.consensus.ReserveParts(len(c.Channels)) >= finished+left
 }
 
@@ -197,7 +231,7 @@ func (c *Delivery) LedgerCommitted(now step.Time, o consensus.Outcome) {
 	if ch.pending.isFull() {
 		c.Wake(ch)
 	}
-	ch.pending.proposed = 0
+	ch.pending.proposed, ch.pending.proposedAttempts = 0, nil
 	if ch.pending.changes >= c.ledgerMaxChanges() || ch.pending.changes > 0 && !ch.pending.timer.IsSet() {
 		c.proposeLedger(now, ch)
 	}

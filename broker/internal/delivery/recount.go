@@ -76,7 +76,7 @@ func (ch *Channel) miscounted() string {
 			places++
 		}
 	}
-	if left := int64(ch.part.End()-ch.State.Start) - ch.done; places != left {
+	if left := ch.part.Extent(ch.State) - ch.done; places != left {
 		return fmt.Sprintf("%d messages are waiting, deferred or in flight, but the counters say that %d are unfinished", places, left)
 	}
 	return ""

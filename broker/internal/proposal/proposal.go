@@ -98,12 +98,12 @@ func (p *Proposal) AddExtended(w Waiter, bodies [][]byte, x *nsq.Extension) {
 // AddForChannel is like AddExtended for a publish that only the channel with the given ID
 // receives, which needs feature level 2. An ID of 0 stands for all channels.
 func (p *Proposal) AddForChannel(w Waiter, bodies [][]byte, x *nsq.Extension, channel uint32) {
-	p.AddRouted(w, bodies, x, channel, 0)
+	p.AddRouted(w, bodies, x, state.Run{Channel: channel})
 }
 
-// AddRouted is like AddForChannel with a value for state.Run.Width. Unless that is 0, the entry
-// then needs feature level 3.
-func (p *Proposal) AddRouted(w Waiter, bodies [][]byte, x *nsq.Extension, channel uint32, width int) {
+// AddRouted is like AddForChannel with the fields Channel, Width and Since of a run. The entry then
+// needs the feature level of those that are not 0.
+func (p *Proposal) AddRouted(w Waiter, bodies [][]byte, x *nsq.Extension, run state.Run) {
 	head := len(p.Data) - len(p.Payload)
 	s := w.Part()
 	s.Entry, s.from, s.Count = p, len(p.Payload)+p.removed, uint64(len(bodies))
@@ -111,11 +111,14 @@ func (p *Proposal) AddRouted(w Waiter, bodies [][]byte, x *nsq.Extension, channe
 	p.runs++
 	p.messages += s.Count
 	if state.LevelOf(p.Payload) >= state.Level2 {
-		run := state.Run{Delay: p.Delay, Count: s.Count, Channel: channel, Width: width}
+		run.Delay, run.Count = p.Delay, s.Count
 		if x != nil && x.IdempotencyKey != "" {
 			run.Sequence = state.KeySequence(x.IdempotencyKey)
 		}
-		if p.Data = run.Append(p.Data); width != 0 {
+		p.Data = run.Append(p.Data)
+		if run.Since != 0 {
+			p.Data[head] = max(p.Data[head], state.Version5)
+		} else if run.Width != 0 {
 			p.Data[head] = max(p.Data[head], state.Version3)
 		}
 	}

@@ -8,13 +8,10 @@ import (
 	"pestle/broker/step"
 )
 
-// defaultMaxKeys is the default of the key max_keys.
-const defaultMaxKeys = 100_000
-
 // ParseDeduplication reads and checks the JSON form of a deduplication window. It leaves the
 // number of partitions at 0.
 func ParseDeduplication(body []byte) (state.Deduplication, error) {
-	x := state.Deduplication{MaxKeys: defaultMaxKeys}
+	x := state.Deduplication{MaxKeys: state.MaxDeduplicationKeys}
 	_, err := keyvalue.Read(body,
 		keyvalue.Duration("window", &x.Window, step.Millisecond, step.MaxDuration), keyvalue.Int("max_keys", &x.MaxKeys, 1, state.MaxDeduplicationKeys))
 	if err == nil && x.Window == 0 {

@@ -27,7 +27,8 @@
 // The proposers then take turns (broker/internal/consensus/uncommitted.go).
 //
 // The oldest file is retired when it holds the body of no stored message, and the journal can be
-// recovered without it (Writer.Retire in broker/internal/storage/files.go).
+// recovered without it (Writer.Retire in broker/internal/storage/files.go). A running backup keeps
+// it too, unless the disk is full (hold.go).
 //
 // The retired file becomes the next file, so a broker whose consumers keep up writes no zeros. It
 // gets a temporary name, then a new header, and then its new name, with a sync after each step.

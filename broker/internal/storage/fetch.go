@@ -27,9 +27,10 @@ type Fetch struct {
 	Items []state.Copy           // the result; Content is nil if a body could not be read
 	Done  func(fx *step.Effects) // called when all reads have completed or failed
 
-	size uint64 // total size of the bodies in Items
-	left int    // number of outstanding reads
-	read []byte // buffer for the data read from the journal
+	held *index.Index // if it is not nil, it takes the place of the partition's index; see FetchHeld
+	size uint64       // total size of the bodies in Items
+	left int          // number of outstanding reads
+	read []byte       // buffer for the data read from the journal
 }
 
 // fetchRead is one disk read for a Fetch. It covers the bodies of consecutive items.
@@ -94,8 +95,12 @@ func (w *Writer) Fetch(f *Fetch, fx *step.Effects) { w.collect(f, f.From, nil, f
 // just attempted, or nil.
 func (w *Writer) collect(f *Fetch, from uint64, tried *index.Page, fx *step.Effects) {
 	var unread index.Message
-	if p := w.Group(f.Group).Partition(f.Partition); p != nil {
-		p.Messages.From(from, func(m index.Message) bool {
+	l, p := f.held, w.Group(f.Group).Partition(f.Partition)
+	if l == nil && p != nil {
+		l = &p.Messages
+	}
+	if l != nil {
+		l.From(from, func(m index.Message) bool {
 			switch n := len(f.Items); {
 			case m.Offset >= f.UpTo:
 			case m.Corrupt && f.Intact:
@@ -108,6 +113,10 @@ func (w *Writer) collect(f *Fetch, from uint64, tried *index.Page, fx *step.Effe
 			case m.Unread != nil:
 				unread = m
 			default:
+				if f.held != nil && p != nil {
+					stored, _ := p.Messages.At(m.Offset)
+					m.Body = stored.Body
+				}
 				f.Items, f.size = append(f.Items, state.Copy{Message: m, Content: m.Body}), f.size+uint64(m.Size)
 				return true
 			}

@@ -138,7 +138,7 @@ func (w *Writer) Close(now step.Time, fx *step.Effects) {
 // kept for recycling, since keeping an older one would leave a gap in the file numbers.
 func (w *Writer) Retire(fx *step.Effects) {
 	for len(w.Files) > 1 && w.Files[0].Live == 0 && w.Files[0].noted {
-		if w.durable.File < w.Files[1].Seq || w.durableBatch < w.Files[0].freed {
+		if w.durable.File < w.Files[1].Seq || w.durableBatch < w.Files[0].freed || w.isHeld() {
 			return
 		}
 		w.dropRecyclable(fx)

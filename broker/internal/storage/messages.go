@@ -57,13 +57,18 @@ func (w *Writer) OwnBody(l *index.Index, offset uint64) []byte {
 }
 
 // Forget implements state.Keeper. It removes the offsets in [lo, hi) from an index, evicts
-// their cached bodies and lowers the live counts of their files.
-func (w *Writer) Forget(l *index.Index, lo, hi uint64) { l.Forget(lo, hi, &w.Cache, w.Use) }
+// their cached bodies and lowers the live counts of their files. A Hold may keep the messages.
+func (w *Writer) Forget(l *index.Index, lo, hi uint64) {
+	for _, h := range w.holds {
+		h.take(l, lo, hi)
+	}
+	l.Forget(lo, hi, &w.Cache, w.Use)
+}
 
 // Replace stores m in the index in place of the message at the same offset. The body is not
 // cached.
 func (w *Writer) Replace(l *index.Index, m index.Message) {
-	w.Forget(l, m.Offset, m.Offset+1)
+	l.Forget(m.Offset, m.Offset+1, &w.Cache, w.Use)
 	l.Put(m)
 	w.Pin(m)
 }

@@ -75,6 +75,8 @@ func (w *Writer) Leftover() string {
 	switch {
 	case len(w.reads)+len(v.round)+len(v.written) > 0:
 		return fmt.Sprintf("%d reads are outstanding, and %d messages are being moved", len(w.reads), len(v.round)+len(v.written))
+	case len(w.holds) > 0:
+		return fmt.Sprintf("messages are kept for %d backups", len(w.holds))
 	case w.Needed != 0 || w.Cache.Size != 0:
 		return fmt.Sprintf("%d bytes count as live and %d as cached", w.Needed, w.Cache.Size)
 	case w.Why != "" || w.blockedSince != 0:

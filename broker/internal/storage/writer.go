@@ -61,7 +61,7 @@ type Writer struct {
 
 	open    []journal.Record
 	openLen int64 // size in bytes of the batch that is collecting records, header included
-	urgent  bool  // the unwritten batch has the node's identity, which must be synced even with Memory durability
+	urgent  bool  // the unwritten batch must be synced even with Memory durability, as when it has the node's identity
 
 	recyclable   *File  // obsolete file that is kept for reuse as the next file, or nil
 	next         *File  // file that has been created but not written to yet
@@ -95,6 +95,7 @@ type Writer struct {
 	reads      map[uint64]func(step.Event, *step.Effects) // callbacks of the outstanding disk reads, by request ID
 	spare      *Fetch                                     // released Fetch whose buffers NewFetch reuses, or nil
 	compaction compaction
+	holds      []*Hold
 
 	// Stamps holds, for each group, the node's clock (see LogTime) when it last wrote a
 	// timestamped record of that group, or 0 if it has written none. Recovery uses it to

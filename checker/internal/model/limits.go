@@ -219,6 +219,7 @@ func (k *track) expiredBy(s *stay) int64 {
 func (t *topic) mustRemember(s span) bool {
 	// A topic without a window keeps at least this many of the keys that its group shares.
 	const usualKeys, fewKeys = 1024, 8
+	const minKeyAge = 30_000_000_000 // from feature level 5 on
 	if firstPossible(s.from, t.deletions) <= s.to {
 		return false
 	}
@@ -227,7 +228,8 @@ func (t *topic) mustRemember(s span) bool {
 	newer := countIf(t.requests, func(r *request) bool { return r.IdempotencyKey != "" && r.overlaps(s) })
 	return t.deduplication.must(s.from, s.to, func(d deduplication) bool {
 		if d.window == 0 {
-			return !level.FewKeys && newer <= usualKeys || level.Least >= 3 && newer <= fewKeys
+			isYoung := level.Least >= 5 && t.earliest(s.from, minKeyAge) > s.to+t.transit
+			return isYoung || !level.FewKeys && newer <= usualKeys || level.Least >= 3 && newer <= fewKeys
 		}
 		return t.earliest(s.from, d.window) > s.to+t.transit && newer <= d.maxKeys/partitions
 	})

@@ -128,16 +128,17 @@ func (e *entry) compareCounts(p *partition, ch *channel, got counts, want *count
 
 // progress is what a channel records about one message.
 type progress struct {
-	offset          uint64
-	unfinished      bool
-	attempts        uint16
-	due, replayedAt int64
-	failures        state.Failures
+	offset             uint64
+	unfinished, unsent bool
+	attempts           uint16
+	due, replayedAt    int64
+	failures           state.Failures
 }
 
 func progressOf(ch *state.Channel, offset uint64) progress {
 	x := progress{offset: offset, unfinished: ch.Unfinished(offset), replayedAt: ch.ReplayedAt(offset)}
-	x.attempts, _ = ch.Attempts.Get(offset)
+	attempts, listed := ch.Attempts.Get(offset)
+	x.attempts, x.unsent = attempts, listed && attempts == 0
 	x.due, _ = ch.Due.Get(offset)
 	x.failures, _ = ch.Failures.Get(offset)
 	return x
@@ -148,7 +149,7 @@ func (ch *channel) progressAt(offset uint64) progress {
 	if h == nil {
 		return progress{offset: offset}
 	}
-	x := progress{offset: offset, unfinished: true, attempts: h.attempts, due: h.retry.clock, failures: h.failures}
+	x := progress{offset: offset, unfinished: true, attempts: h.attempts, unsent: h.unsent, due: h.retry.clock, failures: h.failures}
 	if h.replayed {
 		x.replayedAt = ch.soughtAt
 	}

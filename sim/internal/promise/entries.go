@@ -38,6 +38,9 @@ func (o *Observer) applied(now int64, f *step.Fact) {
 		g.partitions = nil
 	}
 	g.index, g.term = f.Index, f.Term
+	if after := o.actual.Group(f.Group); after.Level < state.Level5 {
+		g.doubtsUpTo = after.LogTime
+	}
 	if result != nil {
 		e := entry{o, f, now, g, o.actual.Group(f.Group), result}
 		e.after.Uncounted(e.apply)
@@ -46,6 +49,9 @@ func (o *Observer) applied(now int64, f *step.Fact) {
 
 func (e *entry) apply() {
 	content, _ := state.Decode(e.fact.Entry, e.fact.Payload) // the broker has just decoded it
+	if e.after.Level >= state.Level5 && e.fact.Entry != state.KindPublish {
+		e.shedKeys()
+	}
 	switch x := content.(type) {
 	case state.DeadLetter:
 		e.deadLetter(x)
@@ -126,7 +132,11 @@ func (e *entry) ledger(p *partition, x state.Ledger) {
 	if x.Epoch == ch.epoch && x.Watermark > ch.start {
 		ch.watermark = max(ch.watermark, x.Watermark)
 		for _, a := range x.Attempts {
-			at(a.Offset).attempts = a.Count
+			h := at(a.Offset)
+			h.attempts, h.unsent = a.Count, a.Count == 0
+			if a.Count == 1 {
+				h.attempts = 0
+			}
 		}
 		for _, d := range x.Due {
 			at(d.Offset).retry = e.dueAt(d.At)

@@ -9,9 +9,10 @@ import (
 
 // keys holds the idempotency keys that a partition must remember.
 type keys struct {
-	rules  state.Deduplication
-	list   []key // oldest first
-	byName map[string]key
+	rules      state.Deduplication
+	list       []key // oldest first
+	byName     map[string]key
+	forgotUpTo int64 // log time of the newest key that is forgotten
 
 	// After its share has fallen because the topic grew, a partition keeps the former one for a window.
 	former      int
@@ -47,6 +48,7 @@ func (k *keys) add(x key) {
 func (k *keys) keepNewest(n int) {
 	for ; len(k.list) > n; k.list = k.list[1:] {
 		delete(k.byName, k.list[0].name)
+		k.forgotUpTo = max(k.forgotUpTo, k.list[0].logTime)
 	}
 }
 
@@ -103,7 +105,12 @@ func (e *entry) shedKeys() {
 		return
 	}
 	for _, p := range e.group.partitions {
-		if left, _ := e.after.Partition(p.id).KeyWindow(0); p.keys.rules.Window == 0 {
+		actual := e.after.Partition(p.id)
+		if actual != nil && p.keys.rules.Window == 0 {
+			left, _ := actual.KeyWindow(0)
+			if lost := len(p.keys.list) - left; lost > 0 && e.after.Level >= state.Level5 && e.after.LogTime-p.keys.list[lost-1].logTime < state.MinKeyAge {
+				e.fail(invariant.EntryEffect, "%s forgets an idempotency key after %s", p.topic, span(e.after.LogTime-p.keys.list[lost-1].logTime))
+			}
 			p.keys.keepNewest(left)
 		}
 	}

@@ -25,6 +25,7 @@ type leader struct {
 	wasOrdered  bool
 	limitedAt   int64 // see wasLimited
 
+	exact     bool           // the ledger could hold every attempt count when delivery started
 	inherited uint64         // the channel's watermark when delivery started
 	watermark uint64         // the watermark that the next progress entry must have
 	records   table[*record] // the unfinished messages that have more than their initial state
@@ -93,6 +94,7 @@ func (o *Observer) started(f *step.Fact) {
 	l := &leader{Observer: o, group: f.Group, expected: p, partition: actual.Partition(p.id), policy: actual.PolicyOf(p.id, f.Channel)}
 	l.channel = l.partition.Channel(f.Channel)
 	l.epoch, l.inherited, l.watermark, l.wasOrdered = l.channel.Epoch, l.channel.Watermark, l.channel.Watermark, l.policy.Ordered
+	l.exact = actual.Level >= state.Level5
 	o.leaders.add(l)
 	if p.limits.MaxBytes != 0 {
 		p.estimateError(l.partition) // as of the first sweep
@@ -136,7 +138,7 @@ func (l *leader) catchUp(f *step.Fact) bool {
 
 // attemptsIn returns the number of deliveries that a message's replicated progress stands for.
 func attemptsIn(x progress, m *message, watermark uint64) uint16 {
-	if x.attempts == 0 && (x.due != 0 || m.offset < watermark && m.due.clock == 0) {
+	if x.attempts == 0 && !x.unsent && (x.due != 0 || m.offset < watermark && m.due.clock == 0) {
 		return 1
 	}
 	return x.attempts

@@ -70,7 +70,7 @@ func (l *leader) checkExits(spans []state.Span, byConsumer bool) {
 func (l *leader) checkProgress(x *record, e *state.Ledger) {
 	saved, retrying := progressOf(l.channel, x.offset), l.channel.Failures.Has(x.offset)
 	if i := slices.IndexFunc(e.Attempts, func(a state.Attempts) bool { return a.Offset == x.offset }); i >= 0 {
-		saved.attempts = e.Attempts[i].Count
+		saved.attempts, saved.unsent = e.Attempts[i].Count, e.Attempts[i].Count == 0
 	}
 	if i := slices.IndexFunc(e.Due, func(d state.DueTime) bool { return d.Offset == x.offset }); i >= 0 {
 		saved.due = e.Due[i].At
@@ -78,11 +78,18 @@ func (l *leader) checkProgress(x *record, e *state.Ledger) {
 	if i := slices.IndexFunc(e.Failures, func(f state.Failures) bool { return f.Offset == x.offset }); i >= 0 {
 		saved.failures, retrying = e.Failures[i], true
 	}
+	least, most := x.attempts, max(1, x.most)
+	if e.Level >= state.Level5 && x.phase == assigned {
+		least--
+	}
+	if l.exact && x.attempts < state.MaxAttempts-1 {
+		most = x.attempts
+	}
 	switch attempts := attemptsIn(saved, x.message, e.Watermark); {
 	case retrying != x.retrying || saved.failures.Count != x.failures || saved.failures.First != x.firstFailure:
 		l.blame(invariant.ProgressRecorded, x.offset, "has %d failures since %d (retrying: %t), but %d since %d are replicated (retrying: %t)",
 			x.failures, x.firstFailure, x.retrying, saved.failures.Count, saved.failures.First, retrying)
-	case attempts < x.attempts && !x.moved || attempts > max(1, x.most):
+	case attempts < least && !x.moved || attempts > most:
 		l.blame(invariant.Attempts, x.offset, "has had %d deliveries, but %d are replicated", x.attempts, attempts)
 	case x.scheduled && min(saved.due, never) != x.eligible.clock || x.retrying && saved.due == 0:
 		l.blame(invariant.ProgressRecorded, x.offset, "is due at %d, but %d is replicated", x.eligible.clock, saved.due)

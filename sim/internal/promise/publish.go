@@ -48,8 +48,12 @@ func (e *entry) publish(p *partition) {
 func (e *entry) checkCommand(p *partition, run state.Run, got state.Skipped) {
 	want := state.Skipped{Run: got.Run, Count: got.Count, Reason: e.refusal(p, run)}
 	first, known := p.keys.byName[run.Sequence.Producer]
-	if known && (got.Reason == state.Duplicate || p.keys.rules.Window != 0 || e.sharedKeys() <= e.tracker.maxKeys) {
+	if known && (got.Reason == state.Duplicate || p.keys.rules.Window != 0 || e.after.Level >= state.Level5 || e.sharedKeys() <= e.tracker.maxKeys) {
 		want.Reason, want.Offset, want.Stored = state.Duplicate, first.offset, first.count
+	}
+	// A broker may also doubt a retry that began before the group reached feature level 5.
+	if want.Reason == 0 && run.Since != 0 && (p.keys.forgotUpTo >= run.Since || got.Reason == state.Forgotten && run.Since <= e.group.doubtsUpTo) {
+		want.Reason = state.Forgotten
 	}
 	// Below feature level 3, a message for one channel uses up room in all until the entry ends.
 	if got != want && (got.Reason != state.TooLong || e.after.Level >= state.Level3 || len(e.result.Reserved) == 0) {
@@ -59,7 +63,7 @@ func (e *entry) checkCommand(p *partition, run state.Run, got state.Skipped) {
 }
 
 func outcomeName(r state.SkipReason) string {
-	return [...]string{"stored", "duplicate", "fenced", "out of order", "topic full", "no such channel", "topic paused", "never fits", "topic has grown"}[r]
+	return [...]string{"stored", "duplicate", "fenced", "out of order", "topic full", "no such channel", "topic paused", "never fits", "topic has grown", "key forgotten"}[r]
 }
 
 // refusal returns why a command that is no duplicate must not be stored, or 0.

@@ -68,7 +68,8 @@ type channel struct {
 type holding struct {
 	*message
 	replayed bool
-	attempts uint16 // 0 unless an entry has listed them
+	attempts uint16 // 0 unless an entry has listed 2 or more
+	unsent   bool   // an entry has listed 0 attempts
 	retry    dueTime
 	failures state.Failures
 }

@@ -49,6 +49,7 @@ type group struct {
 	term       uint64 // of that entry
 	lead       int64  // highest reading of a leader's clock, minus the true time
 	led        bool   // the field lead is set
+	doubtsUpTo int64  // latest log time below feature level 5
 	partitions table[*partition]
 }
 

@@ -257,7 +257,7 @@ export const grow = (target, ordered) => ask({
 
 export const deduplicationFields = [
   { name: "window", label: "Window", required: true, hint: "Such as 10m or 24h. Make it longer than producers keep retrying." },
-  { name: "max_keys", label: "Most keys", type: "number", min: 1, max: 1000000, placeholder: "100000", hint: "Beyond it, the oldest keys are forgotten early." },
+  { name: "max_keys", label: "Most keys", type: "number", min: 1, max: 1000000, placeholder: "1000000", hint: "Beyond it, the oldest keys are forgotten early." },
 ];
 
 export const editDeduplication = (target, setting) => ask({
