@@ -1,7 +1,9 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"strings"
 	"sync"
 	"sync/atomic"
 )
@@ -15,6 +17,7 @@ type awaited struct {
 	unreported int              // the same, and those whose callbacks have yet to return
 	changed    chan struct{}    // closed when either count falls; nil while nobody waits
 	unseen     map[*Batch]error // the first failure that the handler has not looked at; the key nil is for no batch
+	refused    error            // the first error that Client.PublishAsync has returned, which the handler may have dropped
 }
 
 // add counts a new publish, and reports false if there is no running handler.
@@ -42,6 +45,31 @@ func (a *awaited) noteOutcome(batch *Batch, unseen error) {
 			a.unseen = map[*Batch]error{}
 		}
 		a.unseen[batch] = unseen
+	})
+}
+
+// noteRefusal takes the place of noteOutcome and noteReport for a publish that was not accepted.
+func (a *awaited) noteRefusal(batch *Batch, err error) {
+	if batch == nil {
+		a.change(func() { a.refused = cmp.Or(a.refused, err) })
+		err = nil
+	}
+	a.noteOutcome(batch, err)
+	a.noteReport()
+}
+
+// takeRefusal returns the error that Client.PublishAsync has returned, which the handler has then seen.
+func (a *awaited) takeRefusal() (err error) {
+	a.change(func() { err, a.refused = a.refused, nil })
+	return err
+}
+
+// noteRejection notes that the handler has seen the error of Client.PublishAsync if the reason quotes it.
+func (a *awaited) noteRejection(reason string) {
+	a.change(func() {
+		if a.refused != nil && strings.Contains(reason, a.refused.Error()) {
+			a.refused = nil
+		}
 	})
 }
 
@@ -85,7 +113,7 @@ func (a *awaited) state(withCallbacks bool) (changed <-chan struct{}, unseen err
 	for _, err := range a.unseen {
 		return nil, err
 	}
-	return nil, nil
+	return nil, a.refused
 }
 
 // wait returns an unseen failure once all publishes have outcomes, or ErrLeaseLost if the

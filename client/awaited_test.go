@@ -153,3 +153,36 @@ func TestAShutdownDoesNotFinishAMessageWhoseOutputIsPending(t *testing.T) {
 		want(w, "the finished messages", w.Stats().Finished, 0)
 	})
 }
+
+func TestAnErrorOfPublishAsyncCountsAsUnseen(t *testing.T) {
+	empty := Message{Topic: "t"}
+	for name, test := range map[string]struct {
+		then   func(ctx context.Context, c *Client, d *Delivery, err error) error
+		answer nsq.CommandKind
+	}{
+		"a return":           {func(context.Context, *Client, *Delivery, error) error { return nil }, nsq.CmdReq},
+		"a finish":           {func(_ context.Context, _ *Client, d *Delivery, _ error) error { return d.Finish() }, nsq.CmdReq},
+		"another rejection":  {func(context.Context, *Client, *Delivery, error) error { return Reject(nil) }, nsq.CmdReq},
+		"its rejection":      {func(_ context.Context, _ *Client, _ *Delivery, err error) error { return Reject(err) }, nsq.CmdReject},
+		"its explicit one":   {func(_ context.Context, _ *Client, d *Delivery, err error) error { return d.Reject(err.Error()) }, nsq.CmdReject},
+		"a flush that tells": {func(ctx context.Context, c *Client, _ *Delivery, _ error) error { return wantInvalid(c.Flush(ctx)) }, nsq.CmdFin},
+	} {
+		for _, done := range []func(Receipt, error){nil, func(Receipt, error) {}} {
+			t.Run(name, func(t *testing.T) {
+				simulateHandler(t, func(ctx context.Context, c *Client, d *Delivery) error {
+					return test.then(ctx, c, d, c.PublishAsync(context.Background(), empty, done))
+				}, func(_, consuming *node) {
+					consuming.deliver(1)
+					consuming.expect(test.answer)
+				})
+			})
+		}
+	}
+}
+
+func wantInvalid(err error) error {
+	if errors.Is(err, ErrInvalid) {
+		return nil
+	}
+	return errors.New("the flush has not reported the publish")
+}

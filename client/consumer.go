@@ -114,6 +114,9 @@ func (c *consumer) conclude(d *Delivery, result error) (context.Context, *Delive
 	d.outputs.awaited.close()
 	madeWay := false
 	if result == nil || errors.As(result, new(rejection)) { // after any other answer, the message comes again
+		if result != nil {
+			d.outputs.awaited.noteRejection(result.Error())
+		}
 		madeWay = c.makeWay(d)
 		result = cmp.Or(d.awaitOutputs(true), result)
 	}

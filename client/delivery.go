@@ -118,6 +118,9 @@ func (d *Delivery) Postpone(delay time.Duration) error {
 // topic. After any error except ErrLeaseLost, the message still needs an answer. In a Handler, it first
 // waits for the handler's asynchronous publishes, and may retry the message instead, as Finish does.
 func (d *Delivery) Reject(reason string) error {
+	if d.context != nil {
+		d.outputs.awaited.noteRejection(reason)
+	}
 	return d.afterOutputs(func() error { return d.reject(reason) })
 }
 

@@ -60,8 +60,9 @@
 //     the client retries after 25 ms, doubling up to 1 s. It also tries other nodes, unless the
 //     topic is full.
 //   - After a lost connection or QUORUM_LOST, it retries only a message with an idempotency key.
-//     The client invents no such keys. Give the topic a deduplication window that is longer than
-//     your deadline.
+//     The client invents no such keys. A topic remembers a key for at least 30 s, or for its
+//     deduplication window. The retry states its age, and the broker refuses it with KEY_FORGOTTEN
+//     if the key may be forgotten. The outcome is then unknown. That check needs feature level 5.
 //   - After an invalid message or a lasting refusal, such as E_UNAUTHORIZED, it gives up.
 //
 // PublishAsync returns once the message is in the buffer, and passes the result to a callback. The
@@ -203,7 +204,8 @@
 //
 // A publish is the handler's if it is made on the handler's goroutine, with its context, or
 // through a batch that it created. The handler has looked at a failure if the publish has a
-// callback, or if Wait, Flush or Client.PublishAsync has returned the failure.
+// callback that has run, or if Wait or Flush has returned the failure. An error that PublishAsync
+// returns is easily dropped, so it counts as unseen, unless the handler rejects the message with it.
 //
 // A handler that has looked decides the answer itself. To publish without holding back the answer,
 // pass the message to a worker that was started outside any handler. A loop over fetched

@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -26,10 +27,15 @@ func (c *Client) Flush(ctx context.Context) error {
 		return err
 	}
 	err := f.take(ctx, before)
+	caller := awaitedOfCaller(ctx)
 	if err != nil {
-		awaitedOfCaller(ctx).markSeen(nil)
+		caller.markSeen(nil)
 	}
-	return err
+	refusal := caller.takeRefusal()
+	if err != nil && refusal != nil {
+		return errors.Join(err, refusal)
+	}
+	return cmp.Or(err, refusal)
 }
 
 // take returns the result of a Flush, which began when before was the latest failure.

@@ -59,7 +59,8 @@ func (c *Client) Publish(ctx context.Context, m Message) (Receipt, error) {
 // is logged, and Flush returns it. To wait for certain publishes, use a Batch.
 //
 // If a Handler calls it, or it has a running handler's context, the answer to that delivery waits
-// for the result.
+// for the result. If PublishAsync returns an error, the delivery is retried, unless the handler
+// takes that error from Flush or rejects the message with it.
 func (c *Client) PublishAsync(ctx context.Context, m Message, done func(Receipt, error)) error {
 	return c.submitAsync(&publish{ctx: ctx, callback: done}, &m)
 }
@@ -80,12 +81,7 @@ func (c *Client) submitAsync(p *publish, m *Message) error {
 	}
 	err := c.submit(p, m)
 	if err != nil { // it was not accepted
-		var unseen error
-		if p.batch != nil { // whose caller may leave all errors to Wait
-			unseen = err
-		}
-		p.awaited.noteOutcome(p.batch, unseen)
-		p.awaited.noteReport()
+		p.awaited.noteRefusal(p.batch, err)
 	}
 	return err
 }
@@ -205,8 +201,9 @@ type publish struct {
 	lastFailure error
 	maybeStored bool // an earlier attempt had an unknown outcome
 
-	sentAt time.Time     // of the latest attempt
-	needs  time.Duration // the time that a retry must have left; 0 unless the node was busy
+	sentAt       time.Time     // of the latest attempt
+	unknownSince time.Time     // when the first attempt with an unknown outcome was sent
+	needs        time.Duration // the time that a retry must have left; 0 unless the node was busy
 
 	ctx          context.Context
 	stopWatching func() bool // ends the watch on the context; may be nil
@@ -250,10 +247,18 @@ func (p *publish) sendWith(conn *nsqconn.Conn, headers []nsq.Header) error {
 	if conn.IsPestle() && delayMS > 0 {
 		x.Headers = append(slices.Clip(x.Headers), header(nsq.DelayField, strconv.FormatInt(delayMS, 10)))
 	}
+	since := p.unknownSince
+	tellsAge := p.maybeStored && conn.Server.Capabilities.Has(nsq.CapRetries)
+	if tellsAge {
+		x.AgeMS = max(1, milliseconds(time.Since(since)))
+	}
 	if size, limit := p.blockSize(&x), conn.Server.MaxMessageSize; limit > 0 && size > limit {
 		return fmt.Errorf("%w: the message has %d bytes with its key and headers, and --max-msg-size is %d at %s", ErrInvalid, size, limit, conn.Address)
 	}
 	conn.SendLater(func(c *nsq.Client) {
+		if tellsAge { // the command may have waited
+			x.AgeMS = max(1, milliseconds(time.Since(since)))
+		}
 		switch {
 		case p.partition >= 0:
 			c.PublishToPartition(p.topic, p.partition, &x, body)

@@ -250,3 +250,35 @@ func TestBrokerOfAnOlderReleaseIsRefused(t *testing.T) {
 	_, err := Dial(t.Context(), Config{Addresses: []string{"a:1"}, Dial: w.dial, Log: slog.New(slog.DiscardHandler)})
 	wantError(t, err, errors.ErrUnsupported)
 }
+
+func TestARetryStatesItsAge(t *testing.T) {
+	simulate(t, Config{}, all, func(w *world) {
+		first := w.accept()
+		result := w.publish(w.Context(), "x", "", "once")
+		want(w, "the age of the first attempt", first.expectPublish("x").Extension.AgeMS, 0)
+		time.Sleep(3 * time.Second)
+		_ = first.socket.Close()
+		second := w.accept()
+		second.expectPublish("x")
+		time.Sleep(4 * time.Second)
+		_ = second.socket.Close()
+		third := w.accept()
+		retry := third.expectPublish("x")
+		if age := retry.Extension.AgeMS; age < 7000 || age > 9000 {
+			w.Errorf("the second retry has the age %d ms", age)
+		}
+		third.refuse(retry, nsq.CodePubFailed, "KEY_FORGOTTEN text")
+		wantError(w, await(w, result), ErrOutcomeUnknown)
+		third.expectNothing()
+	})
+}
+
+func TestARetryStatesNoAgeToANodeThatWouldStoreIt(t *testing.T) {
+	simulate(t, Config{}, all&^nsq.CapRetries, func(w *world) {
+		first := w.accept()
+		w.publish(w.Context(), "x", "", "once")
+		first.expectPublish("x")
+		_ = first.socket.Close()
+		want(w, "the age", w.accept().expectPublish("x").Extension.AgeMS, 0)
+	})
+}

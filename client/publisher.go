@@ -170,6 +170,9 @@ func (pub *publisher) dispatchOffline() {
 
 // failAttempt repeats a publish if that is useful and cannot store it twice.
 func (pub *publisher) failAttempt(p *publish, err error, unknown, temporary bool) {
+	if unknown && !p.maybeStored {
+		p.unknownSince = p.sentAt
+	}
 	p.stage, p.maybeStored, p.lastFailure = backingOff, p.maybeStored || unknown, err
 	switch {
 	case pub.closed:

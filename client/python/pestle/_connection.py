@@ -16,6 +16,7 @@ from ._turn import TURN
 from ._version import __version__
 
 CAPABILITIES = ["receipts", "delay", "reject", "postpone", "pull", "ping", "causes", "origin", "auth"]
+RETRIES = "retries"  # A node without this capability is accepted too.
 DENIALS = ("E_UNAUTHORIZED", "E_AUTH_FIRST", "E_AUTH_FAILED")
 _CHECKS_PER_HEARTBEAT = 4
 _WRITE_SIZE = 256 << 10
@@ -34,6 +35,7 @@ class Connection(asyncio.BufferedProtocol):
         self.error: Error | None = None  # why the connection has ended
         self.ended = asyncio.Event()
         self.limits: dict[str, int] = {}  # from the response to IDENTIFY
+        self.checks_retries = False  # the node refuses a retry whose idempotency key it may have forgotten
         self._transport: asyncio.Transport | None = None
         self._input = memoryview(bytearray(1 << 16))
         self._frames = wire.FrameReader()
@@ -82,12 +84,13 @@ class Connection(asyncio.BufferedProtocol):
             "tls_v1": config.tls is not None,
             "feature_negotiation": True,
             "extend_support": True,
-            "capabilities": CAPABILITIES,
+            "capabilities": [*CAPABILITIES, RETRIES],
             **identity,
         }
         agreed = wire.parse_object(await self.call(wire.with_body("  V2IDENTIFY", json.dumps(request).encode())))
         try:
             complete = set(CAPABILITIES) <= set(agreed["capabilities"])
+            self.checks_retries = RETRIES in agreed["capabilities"]
             for name in ("max_msg_size", "max_rdy_count", "msg_timeout", "max_msg_timeout"):
                 self.limits[name] = int(agreed[name])
         except KeyError, TypeError:

@@ -51,6 +51,7 @@ class Handling:
         "outer",
         "outputs",
         "task",
+        "thread",
     )
 
     def __init__(self, handlers: Handlers, headers: Mapping[str, str], delivered: int) -> None:
@@ -60,6 +61,7 @@ class Handling:
         self.on_return: list[Callable[[], None]] = []
         task = find_task()
         self.task = ref(task) if task else None
+        self.thread = threading.get_ident()  # the one that runs the handler
         self.outputs = Outputs(self.task)
         self._last_callback = _find_last_callback() if task else None
         handlers.running.add(self)
@@ -157,6 +159,21 @@ def note_refusal(error: Error) -> None:
         output = Output(list_outputs(), None, task)
         output.seen = True
         output.decide(error)
+
+
+def claim_thread() -> None:
+    """Note that the current handler runs on this thread."""
+    if handling := current.get():
+        handling.thread = threading.get_ident()
+
+
+def note_blocking_refusal(error: Error) -> None:
+    """Like note_refusal(), on the thread that has called. A handler cannot be known to look at another thread."""
+    handling = current.get()
+    if handling and handling.thread != threading.get_ident():
+        Output(list_outputs(), None, None).decide(error)
+    else:
+        note_refusal(error)
 
 
 def is_alive(caller: object) -> bool:

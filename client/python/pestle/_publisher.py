@@ -110,6 +110,7 @@ class Publish:
     admission: asyncio.Future[bool] | None = None  # tells a waiting submit() whether it is accepted
     held_up: bool = False
     maybe_stored: bool = False  # an earlier attempt had an unknown outcome
+    unknown_since: float = 0.0  # when the first such attempt was sent, by the event loop's clock
     failures: int = 0
     error: Error | None = None  # of the latest attempt
     sent_at: float = 0.0  # of the latest attempt, by the event loop's clock
@@ -282,7 +283,10 @@ class Publisher:
             publish.stage = "backing off"
             self._give_up(publish, "timed out, because too little time is left for another attempt")
             return
-        for head, size in publish.heads:
+        heads = publish.heads
+        if publish.maybe_stored and connection.checks_retries:
+            heads = [wire.add_age(head, size, now - publish.unknown_since) for head, size in heads]
+        for head, size in heads:
             if size <= limit:
                 publish.stage, publish.sent_at = "sent", now
                 connection.request(head, partial(self._handle_response, publish, link, connection), publish.body)
@@ -327,6 +331,8 @@ class Publisher:
         """Repeat a publish if that is useful and cannot store it twice."""
         unread = connection.denied and error is connection.error
         publish.stage, publish.error = "backing off", error
+        if not publish.maybe_stored:
+            publish.unknown_since = publish.sent_at
         publish.maybe_stored |= look_up(error.code).unknown and not unread
         connection.progressed |= not error.retryable
         if error.retryable and error.code != "TOPIC_FULL":  # A topic is full at every node.

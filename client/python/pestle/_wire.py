@@ -18,7 +18,7 @@ _MESSAGE = struct.Struct(">qH16siQBB")  # timestamp, attempts, ID, partition, of
 _ORDERED = 1
 _PUB_EXT = struct.Struct(">IH")  # size of the rest, size of the JSON object
 _NO_EXTENSION, _JSON_EXTENSION = 0, 4
-_BAD_HEADER_NAME = re.compile(r"^##(key|idempotency_key|delay_ms)$|[:\x00-\x1f\x7f-\x9f]")
+_BAD_HEADER_NAME = re.compile(r"^##(key|idempotency_key|delay_ms|age_ms)$|[:\x00-\x1f\x7f-\x9f]")
 _UNITS = {"ns": 1e-9, "us": 1e-6, "µs": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "h": 3600, "d": 86400}
 _DURATION_PART = re.compile(rf"([0-9]+(?:\.[0-9]*)?|\.[0-9]+)({'|'.join(_UNITS)})")
 _DURATION = re.compile(f"(?:{_DURATION_PART.pattern})+")
@@ -199,6 +199,15 @@ def encode_publish(
     extension = _encode_json(fields).encode()
     size = 2 + len(extension) + body_size
     return b"PUB_EXT %b\n%b%b" % (topic.encode(), _PUB_EXT.pack(size, len(extension)), extension), size
+
+
+def add_age(head: bytes, size: int, age: float) -> tuple[bytes, int]:
+    """Change a result of encode_publish() with an idempotency key to that of a retry, age seconds after the first."""
+    line, _, block = head.partition(b"\n")
+    field = b',"##age_ms":"%d"}' % (int(age * 1000) + 1)
+    extension = block[_PUB_EXT.size : -1] + field
+    size += len(field) - 1
+    return b"%b\n%b%b" % (line, _PUB_EXT.pack(size, len(extension)), extension), size
 
 
 def _check_headers(headers: Mapping[str, str]) -> None:

@@ -21,6 +21,7 @@ from typing import Self, Unpack
 from . import _batch, _client, _delivery, _subscription
 from ._consumer import RETURN_TIMEOUT
 from ._errors import Error, LeaseLost, NotStored, log
+from ._handling import claim_thread, note_blocking_refusal
 from ._options import ChannelOptions, Nodes, Options, PublishOptions, check_range
 from ._pool import HandlerPool
 from ._publisher import mark_seen, peek_error
@@ -136,6 +137,7 @@ class Channel:
         pool = HandlerPool(concurrency)
 
         def call_handler(delivery: _delivery.Delivery) -> object:
+            claim_thread()
             try:
                 if inspect.iscoroutine(result := handler(Delivery(self._thread, delivery))):
                     result.close()
@@ -283,7 +285,11 @@ class Client:
         """Start a publish, and return the future of its result. Callbacks of the future must not block."""
         publisher, caller = self._inner._publisher, threading.current_thread()
         start = partial(publisher.start, topic, body, headers, timeout, options, caller)
-        return _submit(self._thread, lambda: publisher.wait_for_room(start()))
+        try:
+            return _submit(self._thread, lambda: publisher.wait_for_room(start()))
+        except Exception as error:
+            note_blocking_refusal(NotStored(f"the message was not stored: its submit raised {error!r}"))
+            raise
 
     def batch(self) -> Batch:
         """Return an empty batch, whose wait() raises exactly the failures of its own submits. This sends nothing."""

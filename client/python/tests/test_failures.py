@@ -8,7 +8,7 @@ import tracemalloc
 
 import pestle
 from pestle import _wire as wire
-from pestle._connection import CAPABILITIES
+from pestle._connection import CAPABILITIES, RETRIES
 from pestle._publisher import choose_cluster
 
 from .support import PATIENCE, TestCase, until
@@ -78,6 +78,19 @@ class FailureTest(TestCase):
         with self.assertRaises(pestle.OutcomeUnknown):
             await self.client.flush()
         await self.client.flush()
+
+    async def test_a_retry_states_its_age_and_ends_if_its_key_may_be_forgotten(self) -> None:
+        self.node.capabilities = [*CAPABILITIES, RETRIES]
+        keyed = await self.client.submit("t", "keyed", idempotency_key="i")
+        (await self.node.expect(b'{"##idempotency_key":"i"}keyed')).close()
+        command, writer = await self.node.commands.get()
+        size, fields = int.from_bytes(command[9:11]), json.loads(command[11:].removesuffix(b"keyed"))
+        self.assertEqual(command[11 + size :], b"keyed")
+        self.assertEqual(list(fields), ["##idempotency_key", "##age_ms"])
+        writer.write(frame(wire.ERROR, b"E_PUB_FAILED KEY_FORGOTTEN text"))
+        with self.assertRaises(pestle.OutcomeUnknown):
+            await keyed
+        self.assertEqual(self.client.stats().publish_retries, 1)
 
     async def test_a_flush_in_a_task_of_its_own_has_the_failures_of_its_caller(self) -> None:
         async def flush_elsewhere() -> None:

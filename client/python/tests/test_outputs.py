@@ -2,7 +2,9 @@
 
 import asyncio
 import contextlib
+import contextvars
 from collections.abc import Callable, Coroutine
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Any
 
@@ -215,6 +217,23 @@ class OutputTest(ModelTest):
                 self.check_answer(run_in_task(job, then), "missing", "REQ", only_asyncio=True)
             self.check_answer(run_in_task(job, "looks"), "missing", "FIN", only_asyncio=True)
         self.check_answer(run_in_task(in_turn, "finishes"), "missing", "REQ", only_asyncio=True)
+
+    def test_a_submit_that_raises_on_another_thread_is_a_retry(self) -> None:
+        async def handler(api: Api, client: Any, delivery: Any, topic: str) -> None:
+            if not api.blocking:
+                _tasks.add(asyncio.create_task(client.submit(topic, "")))
+                return
+            with ThreadPoolExecutor(1) as pool:
+                pool.submit(contextvars.copy_context().run, client.submit, topic, "")
+
+        self.check_answer(handler, "missing", "REQ")
+
+    def test_a_submit_that_raises_in_the_handler_is_seen(self) -> None:
+        async def handler(api: Api, client: Any, delivery: Any, topic: str) -> None:
+            with contextlib.suppress(ValueError):
+                await call(client.submit, topic, "")
+
+        self.check_answer(handler, "missing", "FIN")
 
     def test_a_task_may_catch_a_failure_while_its_handler_runs(self) -> None:
         async def catching(client: Any, topic: str) -> None:
