@@ -83,6 +83,7 @@ func (r *release) checkContents(t *testing.T, dir, reader string) {
 		t.Fatal("contents.txt has nothing for this reader")
 	}
 	now, err := read(r.now, dir, reader)
+	now = now.alignNewIDs(then)
 	if err != nil {
 		t.Error(err)
 		maps.DeleteFunc(then, func(key, _ string) bool { return now[key] == "" }) // the error explains what is missing
