@@ -91,6 +91,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		Ready:       map[string]int{},
 		Unpromised:  map[string]string{},
 		Hazards:     plan.HazardScope(world),
+		Stalls:      plan.Stalls,
 	}
 	meetsNoBacklog := func(f faults.Fault) bool { return f.Episode > 0 && plan.Episodes[f.Episode-1].Queue == faults.Empty }
 	onBrokers := slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool { return !f.OnBroker() || meetsNoBacklog(f) })

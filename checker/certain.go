@@ -107,7 +107,7 @@ func (p *producerProgress) sendsAfter(t int64) bool {
 func (p *producerProgress) isOverdueInWindow() bool {
 	return p.run.quiet.open && slices.ContainsFunc(p.each, func(w windowSends) bool {
 		isWaiting := w.open && w.pace.waitingSince > 0
-		return isWaiting && p.run.passed(p.run.progressBy(w.pace.waitingSince), p.run.now-starvationLag)
+		return isWaiting && p.run.passed(p.run.ackBy(w.pace.waitingSince), p.run.now-starvationLag)
 	})
 }
 

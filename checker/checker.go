@@ -189,6 +189,7 @@ func (c *Checker) checkEvent(e *history.Event) error {
 		c.hazards.note(e)
 		c.drain.stranded.note(e)
 		c.refusals.note(e)
+		c.run.stalls.note(e)
 		c.recoveries.loading.note(e)
 		return c.note(e)
 	}

@@ -214,7 +214,7 @@ func (p *comesBack) deadline(broker int) (d deadline, by excuseCause, suspended 
 	since, all, ofPeers := p.brokers[broker].since, &p.run.onBrokers.any, (of &^ clockJump).when(!p.run.cfg.Available)
 	damaged := p.run.onBrokers.since(broker, since, damagedBroker) | p.diskFaultsMet(broker)&diskError
 	from := max(since, p.run.onBrokers.lastEnd(broker, of), all.lastEnd(ofPeers))
-	d = deadline{from: from, allowed: p.run.cfg.Recovery, slack: p.allowance(), on: p.neededForStart(broker)}
+	d = deadline{from: from, allowed: p.run.cfg.Recovery, slack: p.allowance(), on: p.neededForStart(broker), stalls: &p.run.stalls.ofStarts}
 	by = p.run.onBrokers.since(broker, since+1, of) | all.since(since+1, ofPeers) | damaged
 	return d, by, p.run.onBrokers.active(broker, of)|all.active(ofPeers)|damaged != 0
 }

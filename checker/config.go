@@ -1,5 +1,7 @@
 package checker
 
+import "pestle/faults"
+
 // Order is the scope in which a target promises to keep publish order.
 type Order string
 
@@ -85,6 +87,9 @@ type Config struct {
 
 	// Hazards says which hazards the verdict lists.
 	Hazards HazardScope
+
+	// Stalls lists the known bugs that extend deadlines after a fault of an episode.
+	Stalls []faults.Stall
 
 	// HiddenRetries says that a client library may repeat a send by itself. A send that is acked
 	// as a duplicate may then have stored a copy.

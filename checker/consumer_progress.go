@@ -124,14 +124,6 @@ func (w *windowPartition) consumed(now int64, old, first bool) {
 	w.last = now
 }
 
-// deliverBy returns the deadline for a delivery on channel s, counted from a given time. It
-// includes the time that the consumers may deliberately accept no messages.
-func (p *consumerProgress) deliverBy(s *stream, from int64) deadline {
-	d := p.run.progressBy(from)
-	d.allowed += s.away
-	return d
-}
-
 func (p *consumerProgress) opened() {
 	for i := range p.each {
 		w := &p.each[i]
@@ -186,7 +178,7 @@ func (p *consumerProgress) consumed(m *message, s *stream, e *history.Event, fir
 	if !fresh || !first || m.acked == 0 || m.deferral > 0 {
 		return
 	}
-	if p.run.now <= p.deliverBy(s, max(part.lastOld, m.ackedAt)).plain() {
+	if p.run.now <= p.run.deliveryBy(s, max(part.lastOld, m.ackedAt)).plain() {
 		p.each[s.index].inTime++
 		return
 	}
@@ -204,7 +196,7 @@ func (p *consumerProgress) acked(m *message, calm int64) {
 	}
 	for _, s := range m.topic.streams {
 		w := &p.each[s.index]
-		d := p.deliverBy(s, max(w.waitingSince, s.answered, s.busyUntil(p.run.now)))
+		d := p.run.deliveryBy(s, max(w.waitingSince, s.answered, s.busyUntil(p.run.now)))
 		d.allowed = max(d.allowed, p.run.lease()+punctualWithin+s.away)
 		switch {
 		case m.arrivals[s.slot].consumed, m.arrivals[s.slot].notExpected:
@@ -278,7 +270,7 @@ func (p *consumerProgress) close(s *stream, cut excuseCause) {
 		if !served && w.pace.waitingSince == 0 && len(w.late) == 0 { // The channel had only old or deferred messages.
 			return
 		}
-		if p.excuse(cmp.Or(cut, p.run.tooShort(p.deliverBy(s, p.run.quiet.start), w.pace), cmp.Or(busy, windowEnded).when(!served))) {
+		if p.excuse(cmp.Or(cut, p.run.tooShort(p.run.deliveryBy(s, p.run.quiet.start), w.pace), cmp.Or(busy, windowEnded).when(!served))) {
 			return
 		}
 	}
@@ -294,7 +286,7 @@ func (p *consumerProgress) close(s *stream, cut excuseCause) {
 func (p *consumerProgress) closeLate(s *stream) {
 	w := &p.each[s.index]
 	for _, l := range w.late {
-		d := p.deliverBy(s, max(w.partitions[l.partition].lastOld, l.ackedAt))
+		d := p.run.deliveryBy(s, max(w.partitions[l.partition].lastOld, l.ackedAt))
 		if l.consumed <= d.plain() || s.busy(l.work, l.consumed-p.run.quiet.start) {
 			continue
 		}
@@ -324,7 +316,7 @@ func (p *consumerProgress) closeWaiting(s *stream) {
 		if m.topic != s.topic || m.deferral > 0 || !p.run.quiet.contains(m.firstAttempt()) {
 			continue
 		}
-		d := p.deliverBy(s, max(lastOld, m.ackedAt))
+		d := p.run.deliveryBy(s, max(lastOld, m.ackedAt))
 		if a := &m.arrivals[s.slot]; a.consumed || a.notExpected || d.plain() > p.run.now {
 			continue
 		}
@@ -355,14 +347,14 @@ func (p *consumerProgress) closeBacklog(s *stream) bool {
 	w := &p.each[s.index]
 	for i := range w.partitions {
 		part := &w.partitions[i]
-		if part.lastWaited == 0 || p.run.passed(p.deliverBy(s, part.lastWaited), p.run.now+1) {
+		if part.lastWaited == 0 || p.run.passed(p.run.deliveryBy(s, part.lastWaited), p.run.now+1) {
 			continue
 		}
 		outlasted = true
 		length := p.run.now - p.run.quiet.start
 		for q := int64(0); q < 4; q++ {
 			quarter := lull{p.run.quiet.start + length*q/4, p.run.quiet.start + length*(q+1)/4}
-			if p.run.passed(p.deliverBy(s, p.run.quiet.start), quarter.to+1) && quarter.to <= part.lastWaited && part.silentFor(quarter) {
+			if p.run.passed(p.run.deliveryBy(s, p.run.quiet.start), quarter.to+1) && quarter.to <= part.lastWaited && part.silentFor(quarter) {
 				d := deadline{from: quarter.from, allowed: length / 8, on: &p.run.onWorkload, ignores: slowStart} // Half of the quarter must be enough.
 				w.overdue = w.overdue || p.run.passed(d, quarter.to)
 				p.run.metAt(&p.findings, d, quarter.to, always(p.stalled(s, i, quarter)))

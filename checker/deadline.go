@@ -1,6 +1,9 @@
 package checker
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // deadline is an obligation to do something within a time. Its clock stops while the test
 // machine is stalled, while a broker that it depends on waits for CPU, and while a slow first
@@ -8,6 +11,7 @@ import "fmt"
 type deadline struct {
 	from, allowed int64
 	on            *scope // The broker in question, or run.onWorkload.
+	stalls        *scope // The known stalls that stop the clock too; nil if none does.
 
 	slack   int64       // Further time that a slow first start adds.
 	ignores excuseCause // Causes that do not stop the clock.
@@ -18,7 +22,8 @@ func (d deadline) plain() int64 { return d.from + d.allowed }
 
 // due returns the extended deadline, and the causes of its extension.
 func (r *run) due(d deadline) (int64, excuseCause) {
-	at, by := r.unexcusedUntil(d.from, d.allowed+d.slack, (slowMachine|slowStart)&^(d.ignores|d.on.ignored()), r.onBrokers.of(anyBroker), d.on)
+	of := (slowMachine | slowStart | knownStall) &^ (d.ignores | d.on.ignored())
+	at, by := r.unexcusedUntil(d.from, d.allowed+d.slack, of, r.onBrokers.of(anyBroker), d.on, cmp.Or(d.stalls, d.on))
 	return at, by | slowStart.when(d.slack > 0)
 }
 
@@ -96,9 +101,9 @@ func (r *run) doubtIfSlowMachine(f *findings, v Violation, by excuseCause) {
 }
 
 // addDoubt rules out a pass, because a deadline was missed and its extension was not observed to
-// its end.
+// its end. A known stall raises no doubt, because the result names the deadlines that it extends.
 func (r *run) addDoubt(f *findings, v Violation, by excuseCause) {
-	if f.doubt != "" {
+	if f.doubt != "" || by&knownStall != 0 {
 		return
 	}
 	why := "the brokers' first start had been slow"

@@ -246,6 +246,7 @@ type excuses struct {
 	onPeerLinks []*peerLink  // The network faults of onBrokers again, by link.
 	onPartition scope        // The partitions of the workload's topic, whose leaders the history names.
 	onWorkload  scope        // The service to the main workload. It includes the workload's channels.
+	stalls      knownStalls
 }
 
 // peerLink is the link between two brokers, or all links of a broker if peer is "".

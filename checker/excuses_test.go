@@ -92,6 +92,7 @@ func TestExcuseCodes(t *testing.T) {
 		lateDelete:      "unanswered-delete",
 		latePublish:     "unanswered-publish",
 		cpuStarved:      "cpu-starvation",
+		knownStall:      "known-stall",
 		slowStart:       "slow-start",
 		slowCluster:     "cluster-slow",
 		messageTimeout:  "message-timeout",

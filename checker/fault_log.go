@@ -18,6 +18,7 @@ type fault struct {
 	cause              excuseCause
 	on                 []*scope
 	excuses            []*excuse // One for each scope.
+	stalls             []*excuse // Those of the known stalls that it has triggered.
 	began, ended       int64     // ended is 0 while the fault is active.
 	onBroker           bool      // It affects a broker, or a link to one.
 	noEffect           bool      // It has ended, and its target had kept working.
@@ -225,6 +226,7 @@ func (c *Checker) beginFault(f *fault) {
 			s.silent = f
 		}
 	}
+	c.run.beginStalls(f)
 	c.claims.faulted(f.spec, c.run.producerByName[f.target], c.run.consumerByName[f.target])
 	if by := c.run.consumerByName[f.target]; by != nil && f.spec.CutsPower {
 		by.grant(networkDown, c.run.now, c.run.now) // After a power loss, the broker sees no connection close.
@@ -269,6 +271,7 @@ func (c *Checker) endFault(f *fault) {
 	l.active--
 	l.lastEnded, f.ended = c.run.now, c.run.now
 	f.noEffect = noEffect
+	c.run.prolongStalls(f)
 	for i, s := range f.on {
 		if noEffect {
 			f.excuses[i].withdraw()

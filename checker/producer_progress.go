@@ -115,7 +115,7 @@ func (p *producerProgress) failed(m *message) {
 	if p.tried++; p.tried == 1 {
 		p.first = p.run.now
 	}
-	if d := p.run.progressBy(p.first); p.availableSince > 0 && p.tried > fewSends && p.run.passed(d, p.run.now) {
+	if d := p.run.ackBy(p.first); p.availableSince > 0 && p.tried > fewSends && p.run.passed(d, p.run.now) {
 		p.run.metAt(&p.findings, d, p.run.now, always(Violation{
 			ID: m.String(), T: p.run.now,
 			Code: causeNoAckWhileAvailable,
@@ -140,7 +140,7 @@ func (p *producerProgress) answered(m *message, how outcome) {
 		return
 	}
 	w := &p.each[m.producer.index]
-	if d := p.run.progressBy(m.awaitedSince); p.run.now > d.plain() {
+	if d := p.run.ackBy(m.awaitedSince); p.run.now > d.plain() {
 		w.overdue = w.overdue || p.run.passed(d, p.run.now)
 		p.run.metAt(&p.findings, d, p.run.now, p.unacked(m))
 	}
@@ -153,10 +153,10 @@ func (p *producerProgress) answered(m *message, how outcome) {
 // the target was still allowed to recover, or the machine held it up, unless its extended
 // deadline has passed.
 func (p *producerProgress) gaveUp(m *message) {
-	if !p.run.quiet.contains(m.awaitedSince) || p.run.passed(p.run.progressBy(m.awaitedSince), p.run.now-starvationLag) {
+	if !p.run.quiet.contains(m.awaitedSince) || p.run.passed(p.run.ackBy(m.awaitedSince), p.run.now-starvationLag) {
 		return
 	}
-	if !p.run.passed(p.run.progressBy(p.run.quiet.start), p.run.now+1) || p.run.slowSince(m.awaitedSince) != 0 {
+	if !p.run.passed(p.run.ackBy(p.run.quiet.start), p.run.now+1) || p.run.slowSince(m.awaitedSince) != 0 {
 		m.awaitedSince = 0
 	}
 }
@@ -173,7 +173,7 @@ func (p *producerProgress) close(by *producer, cut excuseCause) {
 			continue
 		}
 		m := by.open[counter]
-		if d := p.run.progressBy(m.awaitedSince); d.plain() <= p.run.now {
+		if d := p.run.ackBy(m.awaitedSince); d.plain() <= p.run.now {
 			w.overdue = w.overdue || p.run.passed(d, p.run.now+1)
 			p.run.unmet(&p.findings, d, p.unacked(m), p.run.doubtIfSlowMachine)
 		}
@@ -184,7 +184,7 @@ func (p *producerProgress) close(by *producer, cut excuseCause) {
 	case p.run.faults.effective == 0 || w.pace == pace{}:
 	case w.overdue:
 		w.counts++
-	case !p.excuse(cmp.Or(cut, p.run.tooShort(p.run.progressBy(p.run.quiet.start), w.pace), windowEnded.when(w.pace.steps == 0))):
+	case !p.excuse(cmp.Or(cut, p.run.tooShort(p.run.ackBy(p.run.quiet.start), w.pace), windowEnded.when(w.pace.steps == 0))):
 		w.counts++
 	}
 }
@@ -192,7 +192,7 @@ func (p *producerProgress) close(by *producer, cut excuseCause) {
 // checkSomeAck checks a producer that got no ack in the whole window, although no single
 // message missed its deadline, because the producer gave up on each in time.
 func (p *producerProgress) checkSomeAck(by *producer, w *windowSends) {
-	d := p.run.progressBy(w.pace.waitingSince)
+	d := p.run.ackBy(w.pace.waitingSince)
 	if w.overdue || w.pace.steps > 0 || d.from == 0 || d.plain() > p.run.now {
 		return
 	}

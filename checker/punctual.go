@@ -72,7 +72,7 @@ func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection
 	}
 	due = max(due, conn.openedAt) // The message could not be delivered before the consumer connected.
 	bound := min(p.run.cfg.Recovery, punctualWithin)
-	limit := deadline{from: due, allowed: bound + int64(e.Size)/transferSize*transferTime, on: &p.run.onWorkload, ignores: slowStart}
+	limit := deadline{from: due, allowed: bound + int64(e.Size)/transferSize*transferTime, on: &p.run.onWorkload, stalls: &p.run.stalls.ofDeliveries, ignores: slowStart}
 	turn := s.newest > due || e.T-max(s.lastDeliveredAt, s.answered, s.busyUntil(e.T)) > bound/2
 	switch {
 	case bound <= 0 || p.run.cfg.MsgTimeout == 0 && d.requeuedAt == 0 && !first:

@@ -83,6 +83,22 @@ func (r *run) progressBy(from int64) deadline {
 	return deadline{from: from, allowed: r.cfg.Recovery, on: &r.onWorkload}
 }
 
+// ackBy is progressBy for an ack.
+func (r *run) ackBy(from int64) deadline {
+	d := r.progressBy(from)
+	d.stalls = &r.stalls.ofAcks
+	return d
+}
+
+// deliveryBy is progressBy for a delivery on channel s. It includes the time that the consumers may
+// deliberately accept no messages.
+func (r *run) deliveryBy(s *stream, from int64) deadline {
+	d := r.progressBy(from)
+	d.allowed += s.away
+	d.stalls = &r.stalls.ofDeliveries
+	return d
+}
+
 // progressBounds returns the bounds of the progress properties.
 func (r *run) progressBounds() Bounds {
 	return Bounds{boundRecovery: r.cfg.Recovery, boundSlowStart: r.recoveryAllowance()}

@@ -145,6 +145,7 @@ func newRun(cfg *Config) *run {
 		consumerByName: make(map[string]*consumer),
 		faults:         newFaultLog(cfg.FaultKinds),
 	}
+	r.stalls.start()
 	for i, name := range cfg.Producers {
 		p := &producer{name: name, index: i, open: make(map[uint64]*message), compacted: make(map[uint64]*block)}
 		r.producers = append(r.producers, p)

@@ -129,8 +129,7 @@ func (p *stranded) check(ends bool) {
 }
 
 func (p *stranded) checkMessage(m *message, s *stream, ends bool) {
-	d := p.run.progressBy(p.owedFrom(m, s))
-	d.allowed += s.away
+	d := p.run.deliveryBy(s, p.owedFrom(m, s))
 	if p.run.now <= d.plain() || p.run.expired(m, s, p.run.now) || p.run.mayHaveReachedLimit(m, s) {
 		return
 	}
@@ -148,7 +147,7 @@ func (p *stranded) checkMessage(m *message, s *stream, ends bool) {
 		"%s is lost or stranded after episode %d: it was acked at %s, and %s on %s by %s, although %s since %s",
 		m, p.episode, p.run.at(m.ackedAt), what, s, p.run.at(due), calm, p.run.at(p.calm))}
 	switch {
-	case p.run.now > due+starvationLag, p.run.cfg.Exact:
+	case p.run.now > due+starvationLag, p.run.cfg.Exact && p.run.now > due:
 		m.arrivals[s.slot].stranded = true
 		p.found = append(p.found, strandedMessage{v, m, s})
 	case ends:

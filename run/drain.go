@@ -115,9 +115,9 @@ func (e *Emptiness) Rest(each func(channel, text string)) {
 }
 
 // beginDrain makes each producer stop after one last acknowledged message. It extends the
-// drain's timeout by the boot time, which indicates how busy the machine is.
+// drain's timeout by the boot time, which indicates how busy the machine is, and by the rest of a known stall.
 func (m *Machine) beginDrain() {
-	m.stages[m.stage].timeout += m.boot
+	m.stages[m.stage].timeout += m.boot + m.afterStalls(m.activeTime()) - m.activeTime()
 	m.drain = NewEmptiness(len(m.plan.Workload.Producers), channelsOf(m.plan.Workload))
 	for _, p := range m.processes {
 		if p.Role == faults.Producer {

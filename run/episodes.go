@@ -30,7 +30,8 @@ type episodes struct {
 	stranded bool // the host has reported the event Stranded
 
 	recovery       recovery
-	recoversSlowly bool // the wait for the brokers has opened a quiet window
+	recoversSlowly bool  // the wait for the brokers has opened a quiet window
+	stalledUntil   int64 // when the known stalls must be over, on the clock of Machine.activeTime
 }
 
 // episodeStep is the faults of an episode that start together. The end of an episode is a step without faults.
@@ -252,6 +253,7 @@ func (m *Machine) episodeFaultTookEffect(a *action, at int64) {
 
 // episodeFaultEnded records the end of a fault that took effect. The return of a consumer disturbs no delivery.
 func (m *Machine) episodeFaultEnded(a *action) {
+	m.prolongStalls(a)
 	if a.on.Role == faults.Broker || !a.spec.Ends {
 		m.episodes.current.disturbedAt = m.now
 	}

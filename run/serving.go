@@ -37,7 +37,7 @@ func (m *Machine) awaitService() (over bool) {
 		r.waiting, r.ready, r.since = true, allReady, m.activeTime()
 	}
 	serves := allReady && m.unserved() == ""
-	hopeless := m.abandoned || m.broken || e.stranded || m.timedOut(r.since, m.serviceWithin(allReady))
+	hopeless := m.abandoned || m.broken || e.stranded || m.timedOut(m.afterStalls(r.since), m.serviceWithin(allReady))
 	if !serves && !hopeless {
 		// A second blow may be about to meet a broker that has just become ready, and would cut the window short.
 		e.recoversSlowly = e.recoversSlowly || allReady && m.timedOut(r.since, faults.Settle)

@@ -80,7 +80,7 @@ func (m *Machine) awaitMessages() (over bool) {
 	if s.isOwed {
 		within += busyMachineWithin
 	}
-	if s.missing > 0 && !m.episodes.stranded && !m.timedOut(s.since, within) {
+	if s.missing > 0 && !m.episodes.stranded && !m.timedOut(m.afterStalls(s.since), within) {
 		return false
 	}
 	s.failed = s.missing > 0 || m.episodes.stranded

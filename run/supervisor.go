@@ -242,7 +242,7 @@ func (m *Machine) startHasFailed(p *process) bool {
 	case p.delay.overdue:
 		return len(m.actions) == 0 && m.isHopeless(p.delay)
 	}
-	return m.timedOut(p.since, m.startWithin())
+	return m.timedOut(m.afterStalls(p.since), m.startWithin())
 }
 
 // leaveOut abandons a broker that does not come back. The run continues if a majority is left.

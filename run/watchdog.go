@@ -55,7 +55,7 @@ func (m *Machine) endIfStuck() {
 		w.planTime = t
 		m.madeProgress()
 	}
-	if m.Over() || m.stages[m.stage].timeout > 0 || !m.timedOut(w.since, stuckWithin+w.longest) {
+	if m.Over() || m.stages[m.stage].timeout > 0 || !m.timedOut(m.afterStalls(w.since), stuckWithin+w.longest) {
 		return
 	}
 	m.closeWindow()

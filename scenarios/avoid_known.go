@@ -22,6 +22,7 @@ type avoidedTriggers struct {
 	trials   []string          // Patterns for the trials of a sweep.
 	topics   []string          // Conditions for the side topics.
 	settings map[string]string // Values that replace those of target.settings.
+	stalls   []target.Trigger  // The triggers that stay in the episodes.
 }
 
 // knownBugs lists the names of the known bugs of the scenario's system.
@@ -79,6 +80,9 @@ func (s Scenario) hasTrigger(t target.Trigger) bool {
 	if s.SweepsFiles() {
 		return t.Trials != ""
 	}
+	if t.Stall != nil {
+		return s.hasEpisodes()
+	}
 	hasNeeded := s.hasNeededFaults(t)
 	isChanged := func(f faultLine) bool {
 		return f.chance > 0 && (hasNeeded && s.isLineAmong(f, t.Faults) || s.needsOtherModel(f, t))
@@ -102,9 +106,6 @@ func (s Scenario) mayHaveParts(parts []string) bool {
 
 // hasAnyOf reports whether the episode has one of the parts, models of a power loss or second blows.
 func (e Episode) hasAnyOf(parts []string) bool {
-	if e.FreezesConsumer() && slices.Contains(parts, target.PausedConsumer) {
-		return true
-	}
 	return e.hasPart(parts) || slices.Contains(parts, e.Details.Model) || slices.Contains(parts, e.Details.Again)
 }
 
@@ -143,6 +144,11 @@ func (s Scenario) needsOtherModel(f faultLine, t target.Trigger) bool {
 }
 
 func (s Scenario) withoutTrigger(t target.Trigger, hasNeeded bool) Scenario {
+	if t.Stall != nil {
+		others := slices.DeleteFunc(slices.Clone(s.avoided.stalls), func(other target.Trigger) bool { return other.Bug == t.Bug })
+		s.avoided.stalls = append(others, t)
+		return s
+	}
 	s.faults = slices.Clone(s.faults)
 	for i, f := range s.faults {
 		if hasNeeded && s.isLineAmong(f, t.Faults) {
@@ -165,8 +171,19 @@ func (s Scenario) withoutTrigger(t target.Trigger, hasNeeded bool) Scenario {
 		maps.Copy(settings, s.avoided.settings)
 		s.avoided.settings = settings
 	}
-	if !slices.ContainsFunc(s.knownOmissions, func(o Omission) bool { return o.Name == t.Bug }) {
-		s.knownOmissions = append(slices.Clip(s.knownOmissions), avoidedOmission(t.Bug, t.Reason))
-	}
+	s.knownOmissions = withAvoided(s.knownOmissions, t.Bug, t.Reason)
 	return s
+}
+
+// withAvoided returns a copy of the omissions in which that of a bug has the reason.
+func withAvoided(omissions []Omission, bug, reason string) []Omission {
+	omissions = slices.Clone(omissions)
+	i := slices.IndexFunc(omissions, func(o Omission) bool { return o.Name == bug })
+	if i < 0 {
+		return append(omissions, avoidedOmission(bug, reason))
+	}
+	if !strings.Contains(omissions[i].Reason, reason) {
+		omissions[i].Reason += " " + reason
+	}
+	return omissions
 }

@@ -91,6 +91,9 @@ func describeTriggers(t *testing.T, lines, avoid string) (words []string) {
 		for _, o := range plan.Omissions {
 			words = append(words, "omits:"+o.Name)
 		}
+		for _, stall := range plan.Stalls {
+			words = append(words, "stall:"+stall.Bug)
+		}
 		for _, topic := range plan.Workload.Topics {
 			words = append(words, topic.Traits()...)
 		}
@@ -121,6 +124,11 @@ func TestAvoidLeavesOutKnownBugsInAnyScenario(t *testing.T) {
 		{"target: {kind: rabbitmq}", "all", "power-loss/ bindings=flushed", "fsync-error power-loss/total"},
 		{"target: {kind: nats, nodes: 3}\nworkload: {topics: 20}\nfaults: []", "all", "retention=limits", "retention=interest"},
 		{"target: {kind: nats, nodes: 3, version: 2.11.0}", "all", "partition", "omits:nats-stuck-catchup"},
+		{"target: {kind: nats, nodes: 3}", "[]", "partition", "stall:nats-stuck-catchup"},
+		{"target: {kind: nats, nodes: 3}", "all", "partition omits:nats-stuck-catchup stall:nats-stuck-catchup", ""},
+		{"target: {kind: nats, nodes: 3}\nepisodes: [{blow: kill}]", "all", "kill", "omits:nats-stuck-catchup stall:nats-stuck-catchup"},
+		{"target: {kind: nats, nodes: 3}\nfaults: [{kind: partition, target: leader, shape: minority, for: 1s}]", "all", "omits:nats-stuck-catchup", "partition stall:nats-stuck-catchup"},
+		{"target: {kind: beanstalkd}", "all", "omits:beanstalkd-silent-consumer stall:beanstalkd-silent-consumer", ""},
 	} {
 		words := describeTriggers(t, c.lines, c.avoid)
 		missing := without(strings.Fields(c.has), words...)
@@ -132,7 +140,7 @@ func TestAvoidLeavesOutKnownBugsInAnyScenario(t *testing.T) {
 }
 
 func TestStaticTriggersNameRealPartsFaultsAndTrials(t *testing.T) {
-	parts := slices.Concat(partNames(), secondBlows(), []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal, target.PausedConsumer})
+	parts := slices.Concat(partNames(), secondBlows(), []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal})
 	for _, kind := range target.Kinds() {
 		for _, trigger := range target.TriggersOf(kind.Name) {
 			if wrong := without(trigger.Parts, parts...); len(wrong) > 0 || len(trigger.Reason) > maxReason {

@@ -76,6 +76,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 		p.Phases.Chaos = max(p.Phases.Chaos, f.Anchor.At+f.For+faults.Settle) // extend the chaos phase to cover faults with "when: last"
 	}
 	s.addHandover(steps, &p)
+	s.addKnownStalls(&p)
 	for i := range p.Faults { // a fault may have no effect while the producers are idle, so make all faults optional
 		p.Faults[i].Maybe = p.Faults[i].Maybe || p.Phases.Silence > 0
 	}

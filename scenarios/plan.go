@@ -48,6 +48,8 @@ type Plan struct {
 	Omitted []string `json:"omitted,omitempty"`
 	// Omissions lists the known triggers of failures that the plan leaves out, for the verdict.
 	Omissions []Omission `json:"omissions,omitempty"`
+	// Stalls lists the avoided bugs for which the run extends deadlines. Each also has an entry in Omissions.
+	Stalls []faults.Stall `json:"stalls,omitempty"`
 	// OpenFiles is each broker's limit on open files, or 0 for the machine's limit.
 	OpenFiles int64 `json:"open_files,omitempty"`
 	// CheckResources makes the harness measure the brokers' descriptors and disk use.

@@ -73,7 +73,7 @@ func (p Plan) Validate() error {
 			return fmt.Errorf("fault %d: %w", f.Ref, err)
 		}
 	}
-	if err := firstError(p.validateAbsentTarget(), p.validateCompose(), p.checkSpares(), p.validateGroups(), p.validateEpisodes(), p.validateOmissions(), p.validateProcessFeatures(), p.validateFiles()); err != nil {
+	if err := firstError(p.validateAbsentTarget(), p.validateCompose(), p.checkSpares(), p.validateGroups(), p.validateEpisodes(), p.validateOmissions(), p.validateStalls(), p.validateProcessFeatures(), p.validateFiles()); err != nil {
 		return err
 	}
 	brokers := p.Target.Size()

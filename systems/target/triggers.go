@@ -5,6 +5,8 @@ package target
 import (
 	"strconv"
 	"strings"
+
+	"pestle/faults"
 )
 
 // Trigger says what a scenario leaves out to avoid a known bug. Package known recognises the bugs.
@@ -22,16 +24,20 @@ type Trigger struct {
 
 	Settings map[string]string // Settings of Pestle's own clients that avoid the bug.
 
+	// Stall is set for a bug that only delays the system. Nothing is left out then, and Reason says which
+	// deadlines are extended.
+	Stall *faults.Stall
+
 	// Needs holds lists of faults. Faults and Settings apply only if a scenario has one fault of each list.
 	Needs []string
 
 	concerns func(Target) bool // nil for every target of the kind
 }
 
-// PausedConsumer stands in Trigger.Parts for the episode that pauses a consumer.
-const PausedConsumer = "paused-consumer"
-
-const endsBroker = "kill stop power-loss"
+const (
+	endsBroker = "kill stop power-loss"
+	minute     = 60_000_000_000 // in ns
+)
 
 // Triggers returns the triggers of the known bugs that the target can have. A bug may have several.
 func (t Target) Triggers() (list []Trigger) {
@@ -72,6 +78,7 @@ func (t Target) Encrypts() bool {
 func natsTriggers() []Trigger {
 	const moves = "reassign set-replicas remove replace admin/peer-remove admin/update-stream"
 	hasInterest := func(t Target) bool { return t.mayHave("retention", "interest") }
+	catchesUpLate := func(t Target) bool { return isCluster(t) && !t.isBefore("2.12.2") }
 	syncsLate := func(t Target) bool {
 		return t.Choice("sync_interval") == "default" || t.Choice("sync_interval") == "2m"
 	}
@@ -105,9 +112,12 @@ func natsTriggers() []Trigger {
 		Bug: "nats-scale-up-kill", Reason: "The stream keeps its number of replicas, because NATS does not survive a kill just after a stream has grown.",
 		Faults: "set-replicas", Needs: []string{"kill"},
 	}, {
-		Bug: "nats-stuck-catchup", Reason: "No partition cuts off a leader, because NATS can take over a minute to bring it back.",
-		Parts: []string{"partition"}, Faults: "partition",
-		concerns: func(t Target) bool { return isCluster(t) && !t.isBefore("2.12.2") },
+		Bug: "nats-stuck-catchup", Reason: "The listed partitions are left out, because NATS can take over a minute to bring back a leader that was cut off.",
+		Faults: "partition", concerns: catchesUpLate,
+	}, {
+		Bug: "nats-stuck-catchup", Reason: "The deadlines for deliveries and for a server's readiness do not run for 2 minutes after an episode with a partition, because NATS can take over a minute to bring back a leader that was cut off.",
+		Stall:    &faults.Stall{After: faults.Partition, On: faults.Broker, Lasts: 2 * minute, Delays: []string{"consumer-progress", "comes-back"}},
+		concerns: catchesUpLate,
 	}, {
 		Bug: "nats-unreadable-key", Reason: "The key file of a block can always be read, because NATS otherwise replaces it and loses the block.",
 		Parts: []string{"failing-reads"}, Faults: "disk-read-error", Trials: "file-error open|read */msgs/*.key", concerns: Target.Encrypts,
@@ -222,8 +232,8 @@ func beanstalkdTriggers() []Trigger {
 		Bug: "beanstalkd-536", Reason: "No write fails, because beanstalkd then turns its binlog off and goes on acknowledging.",
 		Parts: []string{"failing-writes"}, Faults: "disk-full disk-write-short file-error", Trials: "file-error|disk-write-short|disk-full write binlog.*",
 	}, {
-		Bug: "beanstalkd-silent-consumer", Reason: "No consumer is paused, because beanstalkd then keeps its jobs reserved beyond their time to run.",
-		Parts: []string{PausedConsumer},
+		Bug: "beanstalkd-silent-consumer", Reason: "The deadline for deliveries does not run while an episode pauses a consumer, because beanstalkd then keeps its jobs reserved beyond their time to run.",
+		Stall: &faults.Stall{After: faults.Pause, On: faults.Consumer, Delays: []string{"consumer-progress"}},
 	}, {
 		Bug: "beanstalkd-477", Reason: "No sync fails, because beanstalkd ignores that.",
 		Parts: []string{"failing-syncs"}, Faults: "fsync-error", Trials: "fsync-error",
