@@ -29,6 +29,43 @@ func (c *rigs) wantWatched(cl *connection, want ...string) {
 	}
 }
 
+// tags returns the distinct cluster tags of the running nodes.
+func (c *rigs) tags() (tags []uint32) {
+	c.t.Helper()
+	for _, id := range c.runningIDs() {
+		server := c.watch(id, "t").notices[0].Negotiated
+		if !server.HasUniqueTag() {
+			c.t.Fatalf("node %d has the tag %d", id, server.ClusterTag)
+		}
+		tags = append(tags, server.ClusterTag)
+	}
+	return slices.Compact(tags)
+}
+
+func TestClustersWithEqualMembersHaveDifferentTags(t *testing.T) {
+	c := newCluster(t, 3, step.Config{})
+	first := c.tags()
+	for id := range uint64(3) {
+		c.kill(id + 1)
+		delete(c.disks, id+1)
+	}
+	for id := range uint64(3) {
+		c.boot(id+1, c.cfg)
+	}
+	c.pass(3 * second)
+	other := c.tags()
+	if len(first) != 1 || len(other) != 1 || first[0] == other[0] {
+		t.Fatalf("the tags are %v and %v", first, other)
+	}
+	c.kill(1)
+	c.pass(5 * second)
+	c.replace(1, 4, 2, 3)
+	c.pass(5 * second)
+	if got := c.tags(); len(got) != 1 {
+		t.Errorf("after a replacement, the tags are %v", got)
+	}
+}
+
 func TestAWatchLeavesEveryMessageToTheNextChannel(t *testing.T) {
 	for name, before := range map[string][]step.Request{
 		"the topic has no channel":       nil,

@@ -58,8 +58,12 @@ type Negotiated struct {
 	MaxMessageSize   int64        `json:"max_msg_size,omitempty"` // in bytes; present only with Capabilities
 	MaxInFlightBytes int64        `json:"max_in_flight_bytes,omitempty"`
 	Watch            bool         `json:"watch,omitempty"`
-	ClusterTag       uint32       `json:"cluster_tag,omitempty"` // equal on the nodes of one cluster; present only with Watch
+	ClusterTag       uint32       `json:"cluster_tag,omitempty"` // equal on the nodes of one cluster that have met; present only with Watch
 }
+
+// HasUniqueTag reports whether all servers with this ClusterTag are nodes of one cluster. Release 0.10.0
+// has odd tags, which clusters with equal --cluster lists share.
+func (n Negotiated) HasUniqueTag() bool { return n.ClusterTag != 0 && n.ClusterTag%2 == 0 }
 
 // identifyRequest holds the IDENTIFY fields that this server reads. Other fields are
 // ignored.

@@ -40,9 +40,12 @@ type cursor struct {
 	caughtUp  bool // it has reached the partition's end at least once
 }
 
-// clusterTag returns a number other than 0 that is equal on the nodes of one cluster.
+// clusterTag returns the value of nsq.Negotiated.ClusterTag. Clusters that were started with the same
+// --cluster list have one ID, so the tag also covers a member's random instance number.
 func (c *connections) clusterTag() uint32 {
-	return journal.Sum(binary.LittleEndian.AppendUint64(nil, c.peers.Identity.Cluster)) | 1
+	name := binary.LittleEndian.AppendUint64(nil, c.peers.Identity.Cluster)
+	name = binary.LittleEndian.AppendUint64(name, c.peers.FirstInstance())
+	return max(2, journal.Sum(name)&^1)
 }
 
 // startWatch handles the SUB of a client that has asked to watch. The watch begins where a new

@@ -122,6 +122,19 @@ func (p *Peers) InstanceOf(node uint64) uint64 {
 	return 0
 }
 
+// FirstInstance returns the instance number of the member with the lowest ID among this node and the
+// members that it has met. No node of another cluster returns the same.
+func (p *Peers) FirstInstance() uint64 {
+	first, instance := p.Config.Node, p.Identity.Instance
+	for _, m := range p.Meta.Members {
+		known, met := p.Identity.Known[m.ID]
+		if met && !m.Retired && m.ID < first {
+			first, instance = m.ID, known.instance
+		}
+	}
+	return instance
+}
+
 // electorate returns the nodes that decide whether this new node may take part in Raft: a
 // majority of them must first record its identity. They are the cluster's voters if a
 // member has reported them, or else the nodes in the configuration. The list may include

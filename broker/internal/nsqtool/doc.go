@@ -27,8 +27,9 @@
 //
 // pub sends its messages in order, in batches of up to 1,000. Like to_nsq, it gives a copy to each
 // nsqd among its --nsqd-tcp-address flags. The nodes of one cluster get one copy together, and stand
-// in for each other after a failure. A batch that is repeated after a failure can be stored twice,
-// so the command logs a warning with the line number.
+// in for each other after a failure. A node of 0.10.0, or one that has yet to meet the other members,
+// may get a copy of its own; --mode failover sends only one. A batch that is repeated after a failure
+// can be stored twice, so the command logs a warning with the line number.
 //
 // With --channel, tail is one of that channel's consumers. Without it, tail watches: it prints
 // copies of new messages, and of the backlog of a topic without channels, and removes nothing. It

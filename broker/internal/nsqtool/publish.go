@@ -123,6 +123,7 @@ func (p *Publisher) connect(ctx context.Context) error {
 }
 
 // connectToEachCluster makes one destination of the nodes of each cluster, and one of each nsqd.
+// A node whose cluster is not certain is one too, because a second copy is better than none.
 func (p *Publisher) connectToEachCluster(ctx context.Context, addresses []string) error {
 	p.Watch = true // a node names its cluster only to a client that may watch
 	clusters := map[uint32]*destination{}
@@ -132,13 +133,16 @@ func (p *Publisher) connectToEachCluster(ctx context.Context, addresses []string
 			return err
 		}
 		tag := conn.Server.ClusterTag
-		if d := clusters[tag]; d != nil && tag != 0 {
+		if d := clusters[tag]; d != nil && conn.Server.HasUniqueTag() {
 			conn.Close()
 			d.addresses = append(d.addresses, address)
 			continue
 		}
 		clusters[tag] = &destination{addresses: []string{address}, conn: conn}
 		p.destinations = append(p.destinations, clusters[tag])
+	}
+	if len(p.destinations) > 1 {
+		p.Log.Info("the addresses lead to several clusters or brokers, and each gets a copy of each message", "copies", len(p.destinations))
 	}
 	for _, d := range p.destinations {
 		if len(d.addresses) > 1 {
