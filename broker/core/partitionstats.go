@@ -12,7 +12,7 @@ func (c *Core) topicStats(t *state.Topic, channelName string) step.TopicStats {
 	if t.Width() == 1 {
 		return s
 	}
-	total := step.TopicStats{Name: s.Name, PartitionCount: s.PartitionCount, Group: s.Group, Leads: s.Leads}
+	total := step.TopicStats{Name: s.Name, ID: s.ID, PartitionCount: s.PartitionCount, Group: s.Group, Leads: s.Leads}
 	position := map[string]int{} // in total.Channels, by name
 	for number, x := range t.Placements {
 		if number > 0 {

@@ -88,7 +88,7 @@ const chunksPerWork = 8
 
 // partitionStats returns the statistics of one partition of a topic.
 func (c *Core) partitionStats(t *state.Topic, x state.Placement, channelName string) step.TopicStats {
-	s := step.TopicStats{Name: t.Name, PartitionCount: t.PublishWidth(), Group: x.Group, Leads: c.consensus.Replica(x.Group).Leads}
+	s := step.TopicStats{Name: t.Name, ID: t.Partition, PartitionCount: t.PublishWidth(), Group: x.Group, Leads: c.consensus.Replica(x.Group).Leads}
 	p := c.PartitionAt(x)
 	if p == nil {
 		return s

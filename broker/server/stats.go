@@ -83,7 +83,7 @@ func (s *httpAPI) describe(st *step.Stats, view statsView) brokerapi.Stats {
 
 func (v statsView) describeTopic(t step.TopicStats) brokerapi.Topic {
 	out := brokerapi.Topic{
-		Name: t.Name, Channels: make([]brokerapi.Channel, 0, len(t.Channels)),
+		Name: t.Name, ID: t.ID, Channels: make([]brokerapi.Channel, 0, len(t.Channels)),
 		Depth: t.Depth, MessageCount: t.MessageCount, MessageBytes: t.MessageBytes,
 		Paused: t.Paused, Group: t.Group, Leads: t.Leads,
 		PartitionCount: t.PartitionCount, Partitions: describePartitions(t.Partitions),

@@ -390,6 +390,7 @@ type Joining struct {
 // the topic was paused.
 type TopicStats struct {
 	Name         string
+	ID           uint32 // Differs from that of any earlier topic with this name.
 	Group        uint32 // Raft group that holds the topic's first partition.
 	Paused       bool
 	Leads        bool // This node leads Group. Only the leader knows the channels' InFlight and Deferred.

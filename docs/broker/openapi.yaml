@@ -1905,6 +1905,7 @@ components:
         refused: {type: object, additionalProperties: {type: integer, format: int64}, description: "messages that this node has refused, by error code"}
         duplicate_count: {type: integer, format: int64, description: "messages that this node has answered as duplicates"}
         deduplication: {$ref: "#/components/schemas/Deduplication", description: "absent if the topic has neither a window nor keys"}
+        topic_id: {type: integer, format: int64, description: "changes when the topic is deleted and created again"}
     Topics:
       type: object
       required: [topics]

@@ -83,6 +83,8 @@ type Topic struct {
 	Duplicates int64            `json:"duplicate_count"`   // messages that this node has answered as duplicates
 
 	Deduplication *Deduplication `json:"deduplication,omitempty"` // absent if the topic has neither a window nor keys
+
+	ID uint32 `json:"topic_id,omitempty"` // changes when the topic is deleted and created again
 }
 
 // Deduplication describes the idempotency keys that a topic remembers.

@@ -11,7 +11,8 @@ import (
 
 // A dead letter needs attention until it is redriven, consumed, deleted or expired, so the backlog of
 // the dead-letter topics decides how many there are. Only the messages say whose they are. A channel's counters
-// start again when it is recreated, and know nothing of deletions, so they divide no backlog.
+// start again when it is recreated, and know nothing of deletions, so they divide a backlog only if they account
+// for every message that its topic ever had.
 
 // defaultSuffix turns the name of a topic into that of its default dead-letter topic.
 const defaultSuffix = ".dead"
@@ -21,12 +22,24 @@ type origin struct{ topic, channel string }
 
 // deadLetterTopic is a topic that holds dead letters.
 type deadLetterTopic struct {
-	backlog int64
-	unseen  bool             // the visitor cannot see the topic, so backlog is only what the channels claim
-	claims  map[origin]int64 // for each channel that may have used the topic, the dead letters that it counts
-	paused  bool
-	sample  sample // the zero value if the topic was not read
-	isWhole bool   // the sample has the whole present backlog
+	backlog   int64
+	published int64
+	unseen    bool                // the visitor cannot see the topic, so backlog is only what the channels claim
+	claims    map[origin]counters // for each channel that may have used the topic
+	claimed   counters            // the sum of the claims
+	paused    bool
+	sample    sample // the zero value if the topic was not read
+	isWhole   bool   // the sample has the whole present backlog
+}
+
+// counters are the dead letters that some channels have counted.
+type counters struct {
+	sent    int64
+	waiting int64 // those that were not redriven
+}
+
+func (c counters) plus(other counters) counters {
+	return counters{c.sent + other.sent, c.waiting + other.waiting}
 }
 
 // deadShare is the part of a dead-letter topic's backlog that belongs to some channels.
@@ -82,12 +95,12 @@ func (v *visit) findDeadLetterTopics(c *cluster, who identity, only string) {
 	for _, d := range found {
 		d.unseen = !complete
 		if d.unseen {
-			d.backlog = d.sumClaims()
+			d.backlog = d.claimed.waiting
 		}
 	}
 	for _, t := range stats.Topics {
 		if d := found[t.Name]; d != nil {
-			d.backlog, d.unseen, d.paused = backlogOf(t), false, t.Paused
+			d.backlog, d.published, d.unseen, d.paused = backlogOf(t), t.MessageCount, false, t.Paused
 		}
 	}
 	c.deadLetterTopics = found
@@ -102,10 +115,10 @@ func claimsIn(topics []brokerapi.Topic) map[string]*deadLetterTopic {
 	for _, t := range topics {
 		for _, ch := range t.Channels {
 			if name := deadLetterTopicOf(ch.Policy); name != "" {
-				claim(found, name, origin{t.Name, ch.Name}, max(0, ch.DeadLetters-ch.Redriven))
+				claim(found, name, origin{t.Name, ch.Name}, counters{ch.DeadLetters, max(0, ch.DeadLetters-ch.Redriven)})
 			}
 			if name := t.Name + defaultSuffix; exists[name] {
-				claim(found, name, origin{t.Name, ch.Name}, 0)
+				claim(found, name, origin{t.Name, ch.Name}, counters{})
 			}
 		}
 	}
@@ -113,18 +126,24 @@ func claimsIn(topics []brokerapi.Topic) map[string]*deadLetterTopic {
 }
 
 // claim records that a channel may have used a topic, and adds to the dead letters that it counts there.
-func claim(found map[string]*deadLetterTopic, name string, from origin, count int64) {
+func claim(found map[string]*deadLetterTopic, name string, from origin, count counters) {
 	if found[name] == nil {
-		found[name] = &deadLetterTopic{claims: map[origin]int64{}}
+		found[name] = &deadLetterTopic{claims: map[origin]counters{}}
 	}
-	found[name].claims[from] += count
+	d := found[name]
+	d.claims[from] = d.claims[from].plus(count)
+	d.claimed = d.claimed.plus(count)
 }
 
-func (d *deadLetterTopic) sumClaims() (sum int64) {
-	for _, count := range d.claims {
-		sum += count
+// isAccountedFor reports whether the channels' counters add up to all that was ever published to the
+// topic, and its oldest letters agree with them.
+func (d *deadLetterTopic) isAccountedFor() bool {
+	for from, count := range d.sample.letters {
+		if count > d.claims[from].sent {
+			return false
+		}
 	}
-	return sum
+	return d.sample.size > 0 && d.claimed.sent == d.published && d.claimed.waiting >= d.backlog
 }
 
 // shareOf returns the number of the topic's dead letters that belong to some channels, or an upper bound.
@@ -132,14 +151,17 @@ func (d *deadLetterTopic) shareOf(channels ...origin) (count int64, atMost bool)
 	var sampled, claimed int64
 	for _, from := range channels {
 		sampled += d.sample.letters[from]
-		claimed += d.claims[from]
+		claimed += d.claims[from].waiting
 	}
-	if d.isWhole || d.backlog == 0 {
+	switch {
+	case d.isWhole || d.backlog == 0:
 		return sampled, false
+	case !d.isAccountedFor():
+		return d.backlog, true
 	}
-	// A large backlog is taken for theirs if its oldest letters and all counters agree on that.
-	isTheirs := sampled > 0 && sampled == d.sample.size && claimed == d.backlog && claimed == d.sumClaims()
-	return d.backlog, !isTheirs
+	// The letters that were consumed, deleted or expired may be those of any channel that had some.
+	most, least := min(claimed, d.backlog), max(0, d.backlog-(d.claimed.waiting-claimed))
+	return most, least < most
 }
 
 func (f *figures) addDeadLetters(count int64, atMost bool) {
@@ -147,12 +169,13 @@ func (f *figures) addDeadLetters(count int64, atMost bool) {
 	f.DeadAtMost = f.DeadAtMost || count > 0 && atMost
 }
 
-// countDeadLetters sets the dead letters that need attention in a cluster's merged topics.
+// countDeadLetters sets the dead letters that need attention in a cluster and in its merged topics.
 func (c *cluster) countDeadLetters(topics []*topic) {
 	byName := make(map[string]*topic, len(topics))
 	for _, t := range topics {
 		byName[t.Name] = t
 	}
+	c.deadLetters = figures{}
 	for _, name := range slices.Sorted(maps.Keys(c.deadLetterTopics)) {
 		d, channels := c.deadLetterTopics[name], map[*topic][]origin{}
 		for from := range d.claims {
@@ -161,10 +184,25 @@ func (c *cluster) countDeadLetters(topics []*topic) {
 				d.addToChannel(name, t.channel(from.channel), from)
 			}
 		}
+		var all []origin
 		for t, own := range channels {
 			t.addDeadLetters(d.shareOf(own...))
+			all = append(all, own...)
+		}
+		if len(all) > 0 {
+			c.deadLetters.addDeadLetters(d.shareOf(all...))
 		}
 	}
+}
+
+// totalDeadLetters returns the dead letters of all topics. The sum of the topics' upper bounds would
+// have a shared backlog several times.
+func (f *fleet) totalDeadLetters() (count int64, atMost bool) {
+	var sum figures
+	for _, c := range f.clusters {
+		sum.add(c.deadLetters)
+	}
+	return sum.DeadWaiting, sum.DeadAtMost
 }
 
 // addToChannel adds its share to a channel, which may be nil.

@@ -27,6 +27,7 @@ type cluster struct {
 	entry  *node // a node that has just answered; it receives the cluster's changes
 
 	deadLetterTopics map[string]*deadLetterTopic // by name; see findDeadLetterTopics
+	deadLetters      figures                     // has only DeadWaiting and DeadAtMost; see countDeadLetters
 }
 
 // source is the cluster's part of view.Sources.

@@ -50,7 +50,10 @@ func TestDeadLettersThatNeedAttention(t *testing.T) {
 	channel := func(name, to string, dead, redriven int) object {
 		return object{"channel_name": name, "dead_letter_count": dead, "redriven_count": redriven, "policy": object{"dead_letter_topic": to}}
 	}
-	backlog := func(name string, depth int) object { return object{"topic_name": name, "depth": depth} }
+	rest := func(name string, depth, published int) object {
+		return object{"topic_name": name, "depth": depth, "message_count": published}
+	}
+	backlog := func(name string, depth int) object { return rest(name, depth, depth) }
 	many := strings.Repeat("a", 50)
 	for _, c := range []struct {
 		name     string
@@ -67,7 +70,12 @@ func TestDeadLettersThatNeedAttention(t *testing.T) {
 		{"the same, and unreadable", []object{channel("a", "dead", 3, 0), channel("b", "dead", 0, 0)}, backlog("dead", 3), "", "≤3 ≤3 ≤3"},
 		{"those of a deleted channel", []object{channel("a", "t.dead", 3, 0)}, backlog("t.dead", 3), "bbb", "3 0"},
 		{"many", []object{channel("a", "dead", 70, 0)}, backlog("dead", 70), many, "70 70"},
-		{"many, and shared", []object{channel("a", "dead", 60, 0), channel("b", "dead", 10, 0)}, backlog("dead", 70), many, "70 ≤70 ≤70"},
+		{"many, and shared", []object{channel("a", "dead", 60, 0), channel("b", "dead", 10, 0)}, backlog("dead", 70), many, "70 60 10"},
+		{"many of only one channel", []object{channel("a", "dead", 60, 0), channel("b", "dead", 0, 0)}, backlog("dead", 60), many, "60 60 0"},
+		{"the same, and some deleted", []object{channel("a", "dead", 60, 0), channel("b", "dead", 0, 0)}, rest("dead", 55, 60), many, "55 55 0"},
+		{"many, shared, and some deleted", []object{channel("a", "dead", 60, 0), channel("b", "dead", 5, 0)}, rest("dead", 60, 65), many, "60 ≤60 ≤5"},
+		{"the same, and one recreated", []object{channel("a", "dead", 60, 0), channel("b", "dead", 0, 0)}, rest("dead", 60, 65), many, "≤60 ≤60 ≤60"},
+		{"many, but not those that were counted", []object{channel("a", "dead", 0, 0), channel("b", "dead", 60, 0)}, backlog("dead", 60), many, "≤60 ≤60 ≤60"},
 		{"no policy any more", []object{channel("a", "", 3, 0)}, backlog("t.dead", 3), "aaa", "3 ≤3"},
 		{"the topic is gone", []object{channel("a", "dead", 9, 0)}, backlog("other", 5), "", "0 0"},
 	} {
@@ -95,6 +103,32 @@ func TestDeadLettersThatNeedAttention(t *testing.T) {
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
+	}
+}
+
+func TestASharedBacklogCountsOnceInTheTotals(t *testing.T) {
+	source := func(name string) object {
+		return object{"topic_name": name, "channels": []object{{"channel_name": "a", "policy": object{"dead_letter_topic": "dead"}}}}
+	}
+	node := fakeNodes(t, object{"/stats": object{"topics": []object{source("s"), source("t"), {"topic_name": "dead", "depth": 60}}}})
+	_, answer := serve(uiFor(adminui.Config{}, node), loopback, "GET", "http://localhost/api/view", "")
+	var view struct{ Totals object }
+	must(t, json.Unmarshal([]byte(answer), &view))
+	if view.Totals["dead_waiting"] != 60.0 || view.Totals["dead_at_most"] != true {
+		t.Error(view.Totals)
+	}
+}
+
+func TestADeadLetterTopicThatIsCreatedAgainIsReadAgain(t *testing.T) {
+	node := startBroker(t, "")
+	ui := uiFor(adminui.Config{}, node.address())
+	for _, topic := range []string{"s", "t"} {
+		giveUp(node, topic)
+		_, answer := serve(ui, loopback, "GET", "http://localhost/api/view?topic="+topic, "")
+		if !strings.Contains(answer, `"dead_shares":[{"topic":"graveyard","count":3,"at_most":false`) {
+			t.Errorf("%s: %s", topic, answer)
+		}
+		node.post("/topic/delete?topic=graveyard", "")
 	}
 }
 

@@ -35,14 +35,17 @@ type sample struct {
 	taken   time.Time
 }
 
-// contents changes whenever a topic gains or loses a message.
-type contents struct{ published, backlog, bytes int64 }
+// contents changes whenever a topic gains or loses a message, or is created again.
+type contents struct {
+	topicID                   uint32
+	published, backlog, bytes int64
+}
 
 // addSamples reads the topics that may hold dead letters, and adds the channels that it finds there.
 func (v *visit) addSamples(c *cluster, who identity, topics []brokerapi.Topic, found map[string]*deadLetterTopic) {
 	budget, reader := maxSamples, who.parseGrants()
 	for _, t := range topics {
-		now := contents{t.MessageCount, backlogOf(t), t.MessageBytes}
+		now := contents{t.ID, t.MessageCount, backlogOf(t), t.MessageBytes}
 		isConsumed := slices.ContainsFunc(t.Channels, func(ch brokerapi.Channel) bool { return ch.ClientCount > 0 })
 		isOrdinary := found[t.Name] == nil && isConsumed
 		if now.backlog == 0 || isOrdinary || !reader.May(access.Read, t.Name, "") {
@@ -50,6 +53,9 @@ func (v *visit) addSamples(c *cluster, who identity, topics []brokerapi.Topic, f
 		}
 		key := sampled{c.source(), t.Name}
 		s, known := v.recallSample(key)
+		if s.of.topicID != t.ID {
+			s, known = sample{}, false
+		}
 		hasLetters := found[t.Name] != nil || len(s.letters) > 0
 		canBeCounted := hasLetters && now.backlog <= sampleSize
 		isOutdated := !known || s.of != now && (canBeCounted || time.Since(s.taken) > sampleLifetime)
@@ -62,7 +68,7 @@ func (v *visit) addSamples(c *cluster, who identity, topics []brokerapi.Topic, f
 			}
 		}
 		for from := range s.letters {
-			claim(found, t.Name, from, 0)
+			claim(found, t.Name, from, counters{})
 		}
 		if d := found[t.Name]; d != nil {
 			d.sample, d.isWhole = s, s.of == now && s.size == now.backlog

@@ -7,8 +7,10 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"pestle/broker/internal/adminui"
 	"pestle/broker/step"
@@ -58,6 +60,23 @@ func TestANodeThatFallsSilentIsDownInTheNextView(t *testing.T) {
 			t.Errorf("%s: the nodes are %s", name, got)
 		}
 		must(t, third.Signal(syscall.SIGCONT))
+	}
+}
+
+func TestANodeThatFallsSilentAfterItsStatisticsIsNotShownAsUp(t *testing.T) {
+	testsize.Large(t)
+	responses := object{"/cluster": object{"node": 1, "health": "OK", "members": []object{{"id": 1, "serving": true}}}, "/stats": object{"node": 1, "health": "OK"}}
+	var frozen atomic.Bool
+	node := startFake(t, func(path string) any {
+		if path == "/whoami" || frozen.Load() {
+			frozen.Store(true)
+			<-t.Context().Done()
+		}
+		return responses[path]
+	})
+	ui := adminui.New(adminui.Config{Brokers: []string{node.address()}, Client: direct.Client(0), Timeout: time.Second})
+	if got := statesIn(ui); got != "[]" || !frozen.Load() {
+		t.Errorf("the nodes are %s", got)
 	}
 }
 

@@ -17,40 +17,58 @@ import (
 // mostSurveys bounds the attempts for one view. The last one waits for every node.
 const mostSurveys = 3
 
+// errOutdated ends the calls of an attempt.
+var errOutdated = errors.New("a node has fallen silent")
+
 // survey finds the brokers and fetches their statistics. query returns the parameters of
 // GET /stats for a node.
 func (v *visit) survey(query func(*node) brokerapi.StatsQuery) (*fleet, error) {
+	return v.surveyAnd(query, func(*visit, *fleet) {})
+}
+
+// surveyAnd is like survey, and calls fetchMore once it has the statistics. If a node falls silent
+// during that call, the statistics are outdated too, and all is repeated.
+func (v *visit) surveyAnd(query func(*node) brokerapi.StatsQuery, fetchMore func(*visit, *fleet)) (*fleet, error) {
 	for attempt := 1; ; attempt++ {
 		f, err := v.findBrokers()
 		if err != nil {
 			return nil, err
 		}
-		isOutdated := v.fetchAll(f, query, attempt < mostSurveys)
+		isOutdated := v.fetchAll(f, query, fetchMore, attempt < mostSurveys)
 		if !isOutdated {
 			return f, f.refusal()
 		}
 	}
 }
 
-// fetchAll sets the statistics of the nodes. If it may give up, it does so once a cluster has lost a
-// node meanwhile, and then reports that all answers are outdated.
-func (v *visit) fetchAll(f *fleet, query func(*node) brokerapi.StatsQuery, mayGiveUp bool) (isOutdated bool) {
-	ctx, cancel := context.WithCancel(v.request.Context())
+// fetchAll sets the statistics of the nodes, and calls fetchMore. If it may give up, it does so once a
+// cluster has lost a node meanwhile or fetchMore has met a silent one, and then reports that all answers are outdated.
+func (v *visit) fetchAll(f *fleet, query func(*node) brokerapi.StatsQuery, fetchMore func(*visit, *fleet), mayGiveUp bool) (isOutdated bool) {
+	ctx, cancel := context.WithCancelCause(v.request.Context())
 	attempt := &visit{Handler: v.Handler, request: v.request.WithContext(ctx), trusted: v.trusted}
 	var watcher sync.WaitGroup
 	if mayGiveUp {
 		watcher.Go(func() {
-			isOutdated = attempt.awaitLoss(f)
-			cancel()
+			if attempt.awaitLoss(f) {
+				cancel(errOutdated)
+			}
 		})
 	}
 	inParallel(f.nodes(), func(n *node) *node {
 		n.stats, n.err = attempt.fetchStats(n, query(n))
 		return n
 	})
-	cancel()
+	sequel := *attempt
+	sequel.onTimeout = func(address string) {
+		isSilent := attempt.probeWithin(suspectTimeout, address).err != nil // otherwise only that call is slow
+		if isSilent {
+			cancel(errOutdated)
+		}
+	}
+	fetchMore(&sequel, f)
+	cancel(nil)
 	watcher.Wait()
-	return isOutdated
+	return mayGiveUp && errors.Is(context.Cause(ctx), errOutdated)
 }
 
 // awaitLoss reports whether a node stops serving before the visit ends.

@@ -123,13 +123,14 @@ func (v *visit) view() (any, error) {
 	if query.Has("connections") {
 		wanted = func(*node) brokerapi.StatsQuery { return brokerapi.StatsQuery{Clients: true, Idle: true} }
 	}
-	f, err := v.survey(wanted)
+	f, err := v.surveyAnd(wanted, func(v *visit, f *fleet) {
+		out.Identity = v.identityIn(f)
+		for _, c := range f.clusters {
+			v.findDeadLetterTopics(c, out.Identity, query.Get("topic"))
+		}
+	})
 	if err != nil {
 		return nil, err
-	}
-	out.Identity = v.identityIn(f)
-	for _, c := range f.clusters {
-		v.findDeadLetterTopics(c, out.Identity, query.Get("topic"))
 	}
 	if v.cfg.Local != nil && v.token() == "" && out.Identity.Protected {
 		f.hideRemotePublishes()
@@ -144,6 +145,7 @@ func (v *visit) view() (any, error) {
 			out.Topic = t
 		}
 	}
+	out.Totals.DeadWaiting, out.Totals.DeadAtMost = f.totalDeadLetters()
 	out.deny(v.rightsIn(f, out.Identity))
 	if n := f.node(query.Get("node")); n != nil && n.stats != nil {
 		for _, t := range topics {

@@ -36,6 +36,8 @@ type visit struct {
 	*Handler
 	request *http.Request
 	trusted bool // the visitor may reach brokers that have no access list
+
+	onTimeout func(address string) // is called if a host does not answer in time; may be nil
 }
 
 // memory is what the Handler remembers about a host between requests.
@@ -120,6 +122,9 @@ func (v *visit) send(address string, c call) ([]byte, error) {
 	case isRefusal:
 		return nil, (*apiError)(refused)
 	case errors.Is(err, context.DeadlineExceeded):
+		if v.onTimeout != nil {
+			v.onTimeout(address)
+		}
 		return nil, fmt.Errorf("no answer within %v", c.timeout)
 	}
 	return body, withoutURL(err) // the caller names the host
