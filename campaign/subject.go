@@ -105,6 +105,9 @@ func settingsOf(t scenarios.Target) (list []string) {
 	values := map[string]string{
 		"nodes": fmt.Sprint(t.Size()), "durability": t.Durability, "disk": t.Disk, "plant": t.Plant, "flags": strings.Join(t.Flags, " "),
 	}
+	if t.TLS {
+		values["tls"] = "on"
+	}
 	maps.Copy(values, t.Settings)
 	for name, value := range values {
 		if value != "" {

@@ -3,12 +3,13 @@ package campaign
 import (
 	"testing"
 
+	"pestle/reports/subject"
 	"pestle/scenarios"
 )
 
 func TestASubjectTellsSetupsApart(t *testing.T) {
 	const scenario = "name: orders\ntarget: {kind: pestle}\nfaults: []\napplication: {command: [serve], effects: {command: [list]}}\n"
-	setupWith := func(settings ...string) string {
+	subjectWith := func(settings ...string) subject.Subject {
 		s, err := scenarios.Parse("orders.yaml", []byte(scenario), settings)
 		if err != nil {
 			t.Fatal(err)
@@ -17,13 +18,14 @@ func TestASubjectTellsSetupsApart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return SubjectOf(plan, WorldProcess).Setup
+		return SubjectOf(plan, WorldProcess)
 	}
 	for setting, isSame := range map[string]bool{
 		"faults=[{kind: kill, target: broker, for: 1s}]": true, "workload.producers.rate=7/s": true,
 		"application.env.MODE=fast": false, "application.command=[serve, fast]": false, "target.flags=[--max-msg-size=4096]": false,
+		"target.tls=on": false,
 	} {
-		if got := setupWith(setting) == setupWith(); got != isSame {
+		if got := subjectWith().HasSettingsOf(subjectWith(setting)); got != isSame {
 			t.Errorf("with %s, the setup is the same: %t", setting, got)
 		}
 	}
