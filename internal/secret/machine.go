@@ -24,9 +24,7 @@ func (f *Finder) SearchEnvironment() {
 		if !isLocation && name != "PWD" && name != "OLDPWD" {
 			f.SearchVariable(name, value)
 		}
-		if isUnmarked(name, value) {
-			f.Add(Known{Before: name, Value: value, Unmarked: true})
-		}
+		f.Add(unmarkedIn(name, value)...)
 	}
 }
 

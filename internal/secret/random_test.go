@@ -28,6 +28,17 @@ func TestAnInheritedValueThatLooksRandomIsHidden(t *testing.T) {
 	}
 }
 
+func TestTheKeyOfAWebhookIsHidden(t *testing.T) {
+	for end, want := range map[string]bool{"q7Xm2made0upTn8Kw3Zs6Hd1F": true, "3f9a1c2b4d5e6f708192a3b4c5d6e7f8": false, "ShopOrdersServiceInternal": false} {
+		t.Setenv("ALERTS", "https://chat.test/services/T01/"+end)
+		var f Finder
+		f.SearchEnvironment()
+		if got := hides(&f, end); got != want {
+			t.Errorf("%s is hidden: %t", end, got)
+		}
+	}
+}
+
 func TestTheSecretsOfAnOpenedFileAreLearned(t *testing.T) {
 	const value = "fileQ7x9made0up"
 	for _, c := range []struct {
@@ -40,6 +51,18 @@ func TestTheSecretsOfAnOpenedFileAreLearned(t *testing.T) {
 		{"shop/settings.py", "token = request.headers\nDATABASES = {'PASSWORD': 'VALUE'}\n", true},
 		{"shop/.netrc", "machine db login shop password VALUE\n", true},
 		{"keys/db-password", "VALUE\n", true},
+		{"pay/live.json", `{"stripe":{"sk":"VALUE"},"n":1}`, true},
+		{"pay/live.toml", `db = { sk = "VALUE" }`, true},
+		{"pay/live.ini", "sk = VALUE ; live\r\n", true},
+		{"pay/live.conf", "stripe_sk VALUE\n", true},
+		{"pay/live.yml", "password: >-\n  VALUE\n", true},
+		{"pay/live.yml", "accepted:\n  - none\n  - VALUE\n", true},
+		{"shop/context.xml", "<db><password>VALUE</password></db>", true},
+		{"shop/web.config", `<add key="Stripe" value="VALUE"/>`, true},
+		{"shop/config.js", "const sk = 'VALUE';\n", true},
+		{"shop/.pgpass", "localhost:5432:shop:shop:VALUE\n", true},
+		{"shop/pom.xml", "<version>VALUE</version>", false},
+		{"shop/orders.json", strings.Repeat(`{"id":"VALUE"},`, 40), false},
 		{"shop/orders.py", "order = 'VALUE'\n", false},
 		{"shop/orders.yaml", strings.Repeat("- id: VALUE\n", 40), false},
 	} {

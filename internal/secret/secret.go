@@ -25,9 +25,10 @@
 // generated: one word of at least 8 characters, with a digit beside a letter or a capital after a
 // small letter. ROUTING_KEY, MAX_TOKENS=4096 and values such as true or ${NAME} are kept.
 //
-// An inherited variable or a line of a settings file needs no such name if its value looks random:
+// An inherited variable or a value in a settings file needs no such name if it looks random:
 // it changes three times between letters and digits or to a capital, or once within 16 such characters.
-// A path, a URL, and the name of a build or a machine, such as GITHUB_SHA, are kept.
+// A path, a URL, and the name of a build or a machine, such as GITHUB_SHA, are kept, except for
+// a long generated word at the end of a URL, such as the key of a webhook.
 //
 // # Where a value is hidden
 //
