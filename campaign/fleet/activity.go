@@ -28,6 +28,8 @@ type activeRun struct {
 	doing string        // see pulse.Doing
 	left  time.Duration // see pulse.Left
 	found string        // see pulse.Found
+
+	cpuWait cpuWait
 }
 
 func (a *activity) begin(r stored.Run, now time.Time) {
@@ -44,6 +46,7 @@ func (a *activity) observe(r stored.Run, p pulse) {
 	defer a.mu.Unlock()
 	if known, active := a.runs[r]; active {
 		known.doing, known.left, known.found = p.Doing, p.Left, p.Found
+		known.cpuWait = p.CPUWait
 		a.runs[r] = known
 	}
 }

@@ -26,14 +26,6 @@ func TestACampaignSaysWhatEachRunIsDoing(t *testing.T) {
 	}
 }
 
-func TestACampaignSaysThatTheMachineIsBusy(t *testing.T) {
-	p := driver.Progress{Busy: "broker-1 waited for a CPU for 30 of 60 s"}
-	p.Phase = history.PhaseChaos
-	if got := describeProgress(p); got != "chaos phase; the machine is busy: "+p.Busy {
-		t.Errorf("the run is described as %q", got)
-	}
-}
-
 func TestACampaignKnowsTheFirstViolationOfARun(t *testing.T) {
 	var a activity
 	start := time.Unix(0, 0)

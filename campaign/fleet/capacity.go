@@ -221,6 +221,12 @@ func (c *capacity) release(s *seat) (disturbed bool) {
 	return disturbed
 }
 
+// hasOverlapped reports whether several runs were ever admitted at once. It is false for a nil capacity.
+func (c *capacity) hasOverlapped() (has bool) {
+	c.update(func() { has = c.peak > 1 })
+	return has
+}
+
 // active returns the number of runs in progress, or 0 for a nil capacity.
 func (c *capacity) active() (runs int) {
 	c.update(func() { runs = len(c.running) })

@@ -47,7 +47,7 @@ type Options struct {
 	Command      string                             // command that resumes the campaign, shown in the reports
 	Reproduce    func(s Source, seed uint64) string // returns the command that reproduces a run
 
-	Status   func(string)       // announces a slow step before Starting, such as the pull of an image; may be nil
+	Status   func(string)       // announces a slow step, such as the pull of an image, or gives a note; may be nil
 	Starting func(Outlook)      // called before the first run; may be nil
 	Learned  func(SweepOutlook) // called before the trials, for each sweep that has some; may be nil
 	Progress func(Progress)     // called after each run and every second; may be nil
@@ -141,6 +141,8 @@ type fleet struct {
 	activity  activity
 	published stored.Status
 	regroupAt int64 // number of failed runs at which Progress.Findings is computed again
+
+	warnedOfMachine bool // the user knows that the machine is too small or too busy
 }
 
 func newFleet(o Options) (*fleet, error) {
@@ -325,6 +327,12 @@ func (f *fleet) runSeeds(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if outlook.Duration > 0 { // some run has real processes
+		note := describeCrowdedMachine(readLoad())
+		if note != "" {
+			outlook.Notes, f.warnedOfMachine = append(outlook.Notes, note), true
+		}
+	}
 	f.pace.perRun = outlook.Duration / time.Duration(max(outlook.Runs, 1))
 	f.pace.oneRun = f.pace.perRun
 	if f.Starting != nil {
@@ -486,6 +494,7 @@ func (f *fleet) show(doing, detail string) {
 		p.Left = min(p.Left, f.pace.oneRun*time.Duration(p.Total-done)/time.Duration(p.Running))
 	}
 	now, active := time.Now(), f.activity.list()
+	f.warnOfSmallMachine(active)
 	p.Runs = describeRuns(active, len(f.Scenarios) > 1, now)
 	if len(f.sweeps) == 0 && !slices.ContainsFunc(f.Scenarios, func(s Source) bool { return worlds.IsSimulated(s.World) }) {
 		p.Left = cmp.Or(f.pace.timeLeft(active, p.Total-done, now), p.Left)

@@ -25,9 +25,6 @@ func describeProgress(p driver.Progress) string {
 	if waiting := cmp.Or(p.Waiting, p.Wait.For); waiting != "" {
 		text += ", waiting for " + waiting
 	}
-	if p.Busy != "" {
-		text += "; the machine is busy: " + p.Busy
-	}
 	return text
 }
 

@@ -32,6 +32,7 @@ type pulse struct {
 	Cost    cost          `json:"cost"` // zero until the run has been measured
 	Starved time.Duration `json:"starved"`
 	Elapsed time.Duration `json:"elapsed"`
+	CPUWait cpuWait       `json:"cpu_wait"`
 	Doing   string        `json:"doing"` // a phrase, such as "chaos phase"
 	Left    time.Duration `json:"left"`  // the time that the run still needs; 0 if unknown
 	Found   string        `json:"found"` // the run's first violation that is certain, or ""
@@ -64,8 +65,8 @@ func (s *pulser) status(text string) {
 	}
 }
 
-// sendPulses starts a pulser. The caller must stop it.
-func sendPulses(out io.Writer, inContainers bool, rest forecast) *pulser {
+// sendPulses starts a pulser. brokers is the number of those that run on this machine's CPUs. The caller must stop it.
+func sendPulses(out io.Writer, inContainers bool, brokers int, rest forecast) *pulser {
 	ctx, cancel := context.WithCancel(context.Background())
 	var sender sync.WaitGroup
 	s := &pulser{stop: func() {
@@ -90,6 +91,9 @@ func sendPulses(out io.Writer, inContainers bool, rest forecast) *pulser {
 				m.measure(ctx)
 			}
 			next := pulse{Booted: booted, Cost: m.cost, Starved: p.Starved, Elapsed: p.Elapsed, Doing: doing, Left: rest.left(p, time.Since(m.start.at))}
+			if brokers > 0 {
+				next.CPUWait = cpuWait{Waited: p.Starved / time.Duration(brokers), Of: p.Elapsed}
+			}
 			next.Found = firstViolation(p.Found)
 			_ = send(out, response{Pulse: &next}) // the final response reports a broken pipe
 		}

@@ -162,7 +162,11 @@ func (b *jobRunner) inDir(ctx context.Context, plan scenarios.Plan, j job, world
 
 // runReal runs a plan with real processes or containers.
 func (b *jobRunner) runReal(ctx context.Context, plan scenarios.Plan, j job) (result.Record, error) {
-	pulses := sendPulses(b.out, b.Scenarios[j.Scenario].inContainers(), newForecast(plan))
+	source, brokers := b.Scenarios[j.Scenario], plan.Target.Size()
+	if worlds.Has(source.World, worlds.Emulated) { // a wait for the emulated CPU says nothing about this machine
+		brokers = 0
+	}
+	pulses := sendPulses(b.out, source.inContainers(), brokers, newForecast(plan))
 	defer pulses.stop()
 	carried, err := b.inDir(ctx, plan, j, b.Scenarios[j.Scenario].World, pulses)
 	if err != nil {
