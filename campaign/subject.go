@@ -108,7 +108,7 @@ func settingsOf(t scenarios.Target) (list []string) {
 	if t.TLS {
 		values["tls"] = "on"
 	}
-	maps.Copy(values, t.Settings)
+	maps.Copy(values, t.StatedSettings())
 	for name, value := range values {
 		if value != "" {
 			list = append(list, subject.HideSecret(name+"="+value))

@@ -30,3 +30,23 @@ func TestASubjectTellsSetupsApart(t *testing.T) {
 		}
 	}
 }
+
+func TestDrawnThresholdsMakeNoOtherConfiguration(t *testing.T) {
+	configuration := func(seed uint64, settings ...string) string {
+		s, err := scenarios.Parse("orders.yaml", []byte("name: orders\ntarget: {kind: kafka, nodes: 3}\nfaults: hazards\n"), settings)
+		if err != nil {
+			t.Fatal(err)
+		}
+		plan, err := scenarios.Expand(s.In(WorldProcess), seed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return SubjectOf(plan, WorldProcess).Configuration()
+	}
+	if odd, even := configuration(1), configuration(2); odd != even {
+		t.Errorf("seed 1 tests %q, and seed 2 tests %q", odd, even)
+	}
+	if stated := configuration(2, "target.settings.thresholds=low"); stated == configuration(2) {
+		t.Errorf("the configuration %q lacks the scenario's own thresholds", stated)
+	}
+}

@@ -61,6 +61,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 		fill(s.file, "knobs", 0, p.Target.Knobs, draw("knobs"))
 	}
 	s.shortenJournalFiles(&p)
+	s.shortenLogs(seed, &p)
 	s.withFeatures(features(), seed, &p)
 	s.phases = p.Phases
 	p.Groups = s.drawGroups(seed)

@@ -81,6 +81,14 @@ func (s Scenario) shortenJournalFiles(p *Plan) {
 	}
 }
 
+// shortenLogs gives a cluster small segments and early snapshots in every second seed. A replica that falls
+// behind is then soon past what the others keep in their logs, and needs another kind of repair.
+func (s Scenario) shortenLogs(seed uint64, p *Plan) {
+	if s.hasHazardFaults() && clustered(s.Target) && seed%2 == 0 {
+		p.Target = p.Target.WithShortLogs()
+	}
+}
+
 // checkHazardFaults returns an error if a scenario cannot have "faults: hazards".
 func (s Scenario) checkHazardFaults() error {
 	if why := s.whyNoEpisodes(); why != "" {

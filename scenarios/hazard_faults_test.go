@@ -109,6 +109,32 @@ func TestOnlyASingleNodeOfPestlesBrokerGetsSmallJournalFiles(t *testing.T) {
 	}
 }
 
+func TestEverySecondSeedShortensTheLogsThatPestleConfigures(t *testing.T) {
+	for keys, want := range map[string]bool{
+		"nodes: 3":                                               true,
+		"nodes: 3, knobs: {file_size: 1MiB}":                     false,
+		"kind: kafka":                                            false,
+		"kind: kafka, nodes: 3":                                  true,
+		"kind: kafka, nodes: 3, image: apache/kafka":             true,
+		"kind: kafka, nodes: 3, image: redpandadata/redpanda":    false,
+		"kind: kafka, nodes: 3, settings: {thresholds: default}": false,
+		"kind: rabbitmq, nodes: 3":                               true,
+		"kind: kafka, running: [{address: '127.0.0.1:1'}, {address: '127.0.0.1:2'}, {address: '127.0.0.1:3'}]": false,
+	} {
+		s, err := Parse("mine.yaml", []byte("name: mine\nfaults: hazards\ntarget: {"+keys+"}"), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		isShort := func(seed uint64) bool {
+			drawn := expand(t, s, seed).Target
+			return drawn.LowThresholds() || drawn.Knobs != nil && drawn.Knobs.Log > 0
+		}
+		if isShort(1) || isShort(2) != want {
+			t.Errorf("with %s, the logs of seeds 1 and 2 are short: %t, %t", keys, isShort(1), isShort(2))
+		}
+	}
+}
+
 func TestALackOfRootBlocksTheGate(t *testing.T) {
 	plan := hazardPlan(t, "", WorldProcess, false)
 	if len(plan.Omissions) == 0 || !plan.Omissions[0].Gap().Replaced {

@@ -63,7 +63,7 @@ func kafka() Kind {
 			{Name: "preallocate", About: "whether the topic's segments are created at their full size, which is then 16 MiB", Choices: []string{"no", "yes"}, Unlisted: true},
 			{Name: "index", About: "whether the topic's indexes have an entry every 4,096 bytes (sparse) or for every batch (dense)", Choices: []string{"sparse", "dense"}, Unlisted: true},
 			forInstalled(Setting{Name: "delete_delay", About: "how long a broker keeps the files of a deleted segment or partition", Choices: []string{"1m", "none"}}),
-			thresholdsSetting("a partition rolls its segment every five seconds"),
+			logThresholdsSetting("a partition rolls its segment every five seconds, and a node takes a snapshot of the metadata as often"),
 		},
 		Actions: []Action{
 			{Name: "preferred-election", About: "makes the first replica of each partition its leader, in the workload's topic and the internal topics", Cluster: true},

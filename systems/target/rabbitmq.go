@@ -47,7 +47,7 @@ func rabbitmq() Kind {
 			{Name: "queue_mode", About: "whether classic queues keep their messages only on disk (lazy); RabbitMQ ignores the mode from 3.12 on", Choices: []string{"default", "lazy"}, Unlisted: true},
 			{Name: "priority_queues", About: "whether classic queues have a store for each of three priorities; all messages have the lowest", Choices: []string{"no", "yes"}, Unlisted: true},
 			forInstalled(Setting{Name: "shared_store", About: "which messages classic queues keep in the node's shared message store: those from 4,096 bytes on (large), or all", Choices: []string{"large", "all"}}),
-			thresholdsSetting("a node rolls its write-ahead log every 1,024 entries and its segments every 256, and may take a snapshot as often; the shared store of classic queues has files of 256 KiB, and a version 1 index flushes its journal every 256 entries"),
+			logThresholdsSetting("a node rolls its write-ahead log every 1,024 entries and its segments every 256, and may take a snapshot as often; the shared store of classic queues has files of 256 KiB, and a version 1 index flushes its journal every 256 entries"),
 		},
 		Can:                []Capability{Requeue, Leader, MetadataLeader, PeerLinks, Wipe, TopicAdmin, Reassign, SetReplicas, Resize, Upgrade, FinishUpgrade, ReplicaRead},
 		ReadsUnreadChannel: true,

@@ -30,6 +30,9 @@ type Target struct {
 	Running    []Node            `json:"running,omitempty"`    // External brokers, which Pestle must not start itself.
 	Flags      []string          `json:"flags,omitempty"`      // Extra flags for the target's binary.
 
+	// ThresholdsDrawn says that the seed has added the setting thresholds, which the scenario does not have.
+	ThresholdsDrawn bool `json:"thresholds_drawn,omitempty"`
+
 	// Image names the container image from which the brokers run. They are then listed
 	// in Running; see Target.Complete.
 	Image string `json:"image,omitempty"`
@@ -284,6 +287,7 @@ type Setting struct {
 	Lacks map[string]map[string]string
 
 	installedOnly bool // See Target.Ignores.
+	shortensLogs  bool // See Target.WithShortLogs.
 
 	// property names the property of the owner's topics that decides the setting unless the scenario does, or is "".
 	property string

@@ -2,7 +2,10 @@
 
 package target
 
-import "slices"
+import (
+	"maps"
+	"strings"
+)
 
 // thresholds is the name of the setting that makes a broker reorganise its files within seconds.
 const thresholds = "thresholds"
@@ -19,6 +22,14 @@ func exactThresholdsSetting(low string) Setting {
 	return s
 }
 
+// logThresholdsSetting is thresholdsSetting for a system whose low thresholds shorten the logs from which
+// replicas catch up. It also applies to an image.
+func logThresholdsSetting(low string) Setting {
+	const scope = "; on a cluster, even seeds of faults: hazards have low unless you set a value; " +
+		"plans for a configuration file, a Compose project or an existing cluster leave this setting out"
+	return Setting{Name: thresholds, Choices: []string{"default", "low"}, About: "with low, " + low + scope, Unlisted: true, shortensLogs: true}
+}
+
 // forInstalled marks a setting that applies only to the brokers of an installed release.
 func forInstalled(s Setting) Setting {
 	s.About += "; plans for an image, a configuration file, a Compose project or an existing cluster leave this setting out"
@@ -30,6 +41,37 @@ func forInstalled(s Setting) Setting {
 // much more often than by default.
 func (t Target) LowThresholds() bool {
 	return t.Settings[thresholds] == "low" || t.Settings[thresholds] == "exact"
+}
+
+// WithShortLogs returns the target with small segments and early snapshots. It changes nothing that the
+// scenario or the brokers' owner has decided, and nothing in a system that has no such settings.
+func (t Target) WithShortLogs() Target {
+	k, _ := Find(t.Kind) // an unknown kind has no settings
+	_, isGiven := t.Settings[thresholds]
+	switch {
+	case k.Own && t.Knobs == nil && len(t.Running) == 0:
+		t.Knobs = &Knobs{FileSize: 256 << 10, Cache: 256 << 10, Log: 256 << 10}
+	case !isGiven && t.canShortenLogs():
+		t = t.with(thresholds, "low")
+		t.ThresholdsDrawn = true
+	}
+	return t
+}
+
+// canShortenLogs reports whether Pestle can apply a logThresholdsSetting to these brokers.
+func (t Target) canShortenLogs() bool {
+	isRedpanda := strings.Contains(t.Image, "redpanda") // it has none of Kafka's properties
+	return t.describeSetting(thresholds).shortensLogs && !t.ConfiguredByOwner() && !isRedpanda
+}
+
+// StatedSettings returns the settings without the one that WithShortLogs has added. No guarantee depends
+// on that one, so it makes no other configuration of the system.
+func (t Target) StatedSettings() map[string]string {
+	stated := maps.Clone(t.Settings)
+	if t.ThresholdsDrawn {
+		delete(stated, thresholds)
+	}
+	return stated
 }
 
 // fileLayout describes the files of messages that a broker with low thresholds writes.
@@ -61,6 +103,8 @@ func (t Target) Ignores(setting string) bool {
 	if installed || t.Description != nil {
 		return false
 	}
-	k, _ := Find(t.Kind) // an unknown kind has no settings
-	return setting == thresholds || slices.ContainsFunc(k.Settings, func(s Setting) bool { return s.Name == setting && s.installedOnly })
+	if setting == thresholds {
+		return !t.canShortenLogs()
+	}
+	return t.describeSetting(setting).installedOnly
 }

@@ -242,6 +242,9 @@ func kafkaRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, erro
 	} else if repository(t.Image) == "cp-server" {
 		o.addLines(fmt.Sprintf("confluent.license.topic.replication.factor=%d\nconfluent.balancer.enable=false", t.Copies()))
 	}
+	if t.Config == nil {
+		r.Env["JDK_JAVA_OPTIONS"] = strings.Join(kafka.FastStartFlags(), " ") // every JVM of the image reads it, also the one that formats
+	}
 	for _, flag := range t.Flags {
 		property := find(`^(?:--override[= ])?(\w[\w.-]*=.*)`, flag)
 		if o.addLines(property); property == "" && flag != "--override" {

@@ -153,7 +153,7 @@ func rabbitRecipe(t target.Target, n systems.Node, at systems.Site) (Recipe, err
 	const dir = "/etc/rabbitmq/conf.d" // its files are read in alphabetical order, and the last value counts
 	server := rabbitmq.New(t)
 	owners, files := server.OwnersFiles(dir)
-	files[dir+"/zz-pestle.conf"] = owners + config + server.PartitionConfig()
+	files[dir+"/zz-pestle.conf"] = owners + config + server.ThresholdConfig() + server.PartitionConfig()
 	files[configDir+"/plugins"] = "[" + plugins + "].\n"
 	r := Recipe{
 		Data: "/var/lib/rabbitmq", Command: append([]string{"rabbitmq-server"}, t.Flags...),

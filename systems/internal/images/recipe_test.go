@@ -23,6 +23,12 @@ func TestARecipeHasWhatTheOwnerChoseAndNoSaferValue(t *testing.T) {
 		{target.Target{Kind: "nats", Nodes: 3, Config: owners("jetstream { max_file: 1G }\n")}, "max_file: 1G", "sync_interval"},
 		{target.Target{Kind: "rabbitmq", Config: owners("heartbeat = 5\n")}, "heartbeat = 5", "partition_handling"},
 		{target.Target{Kind: "rabbitmq", Settings: map[string]string{"partition_handling": "autoheal"}}, "cluster_partition_handling = autoheal", "heartbeat"},
+		{target.Target{Kind: "kafka"}, "-XX:TieredStopAtLevel=1", "GC"},
+		{target.Target{Kind: "kafka", Config: owners("num.partitions=2\n")}, "KAFKA_NUM_PARTITIONS:2", "JAVA_OPTIONS"},
+		{target.Target{Kind: "kafka", Nodes: 3}.WithShortLogs(), "KAFKA_LOG_ROLL_MS:5000", "RETENTION"},
+		{target.Target{Kind: "rabbitmq", Nodes: 3}.WithShortLogs(), "raft.segment_max_entries = 256", "heartbeat"},
+		{target.Target{Kind: "rabbitmq", Nodes: 3}.WithShortLogs(), "quorum_snapshot_interval 256", "heartbeat"},
+		{target.Target{Kind: "kafka", Nodes: 3, Config: owners("num.partitions=2\n")}.WithShortLogs(), "KAFKA_NUM_PARTITIONS:2", "LOG_ROLL"},
 		{target.Target{Kind: "nats", Settings: map[string]string{"sync_interval": "10s"}}, `sync_interval: "10s"`, "always"},
 	} {
 		c.target.Image = c.target.Kind

@@ -30,8 +30,17 @@ func (s *System) home() (string, error) {
 	return "", fmt.Errorf("%w; or unpack a release of Kafka 4 and set KAFKA_HOME to it", systems.Missing(s.Target))
 }
 
-// java returns the command line that runs a Java class from the release. The JVM flags
-// favor fast startup, because the nodes are small and short-lived.
+// FastStartFlags returns the JVM flags that make a start cheap, because the nodes are small and short-lived.
+// They choose no garbage collector, since a JVM exits if an image's script chooses another one.
+func FastStartFlags() []string {
+	return []string{
+		"-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UnlockDiagnosticVMOptions",
+		"-XX:TieredStopAtLevel=1", "-XX:-BytecodeVerificationRemote", "-XX:-UsePerfData",
+		"-XX:MetaspaceSize=128m", // loading Kafka's classes would cause full collections
+	}
+}
+
+// java returns the command line that runs a Java class from the release.
 func (s *System) java(class string, args ...string) ([]string, error) {
 	home, err := s.home()
 	if err != nil {
@@ -41,11 +50,11 @@ func (s *System) java(class string, args ...string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: java was not found on PATH; Kafka 4 needs Java 17 or later", systems.ErrMissing)
 	}
-	return append([]string{
-		program, "-Xms256m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:+ExitOnOutOfMemoryError",
+	return slices.Concat([]string{program}, FastStartFlags(), []string{
+		"-Xms256m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:+ExitOnOutOfMemoryError",
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dorg.slf4j.simpleLogger.showDateTime=true",
 		"-cp", filepath.Join(home, libs, "*"), class,
-	}, args...), nil
+	}, args), nil
 }
 
 // Prepare implements systems.System.

@@ -34,6 +34,7 @@ func (s *System) chosenProperties(n systems.Node) (list [][2]any) {
 	if s.LowThresholds() {
 		set("log.roll.ms", 5000)
 		set("log.index.size.max.bytes", 65536)
+		set("metadata.log.max.snapshot.interval.ms", 5000)
 	}
 	if s.Settings["delete_delay"] == "none" {
 		set("log.segment.delete.delay.ms", 0)
@@ -44,6 +45,8 @@ func (s *System) chosenProperties(n systems.Node) (list [][2]any) {
 	}
 	if s.Settings["cleanup"] == "compact" {
 		set("log.cleaner.backoff.ms", 1000)
+	}
+	if s.Settings["cleanup"] == "compact" || s.Config == nil { // each cleaning clears this buffer, of 128 MiB by default
 		set("log.cleaner.dedupe.buffer.size", 8<<20)
 	}
 	if protocol := s.Settings["group_protocol"]; protocol == consumerProtocol || protocol == shareProtocol {

@@ -36,7 +36,7 @@ func (s *System) Environment(n systems.Node) map[string]string {
 	return map[string]string{
 		"RABBITMQ_NODENAME": nameOf(n), "RABBITMQ_USE_LONGNAME": "false", "RABBITMQ_DIST_PORT": defaultDistribution,
 		"RABBITMQ_DEFAULT_USER": guest, "RABBITMQ_DEFAULT_PASS": guest, "RABBITMQ_DEFAULT_VHOST": "/", "RABBITMQ_LOGS": "-",
-		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": timerArgs,
+		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": timerArgs + s.thresholdArgs(),
 	}
 }
 

@@ -5,8 +5,8 @@ import (
 	"pestle/systems"
 )
 
-// thresholdConfig returns the lines of a node's configuration for the setting "thresholds".
-func (s *System) thresholdConfig() string {
+// ThresholdConfig returns the lines of a node's configuration for the setting "thresholds".
+func (s *System) ThresholdConfig() string {
 	if !s.LowThresholds() {
 		return ""
 	}

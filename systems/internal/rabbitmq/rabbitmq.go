@@ -218,7 +218,7 @@ func portFor(purpose string) string {
 // Prepare implements systems.System.
 func (s *System) Prepare(_ context.Context, at systems.Site) error {
 	return s.prepare(at, "rabbitmq_management", func(n systems.Node) string {
-		return "listeners.tcp.1 = " + n.TCP + "\n" + s.thresholdConfig() + s.storeConfig() + s.PartitionConfig()
+		return "listeners.tcp.1 = " + n.TCP + "\n" + s.ThresholdConfig() + s.storeConfig() + s.PartitionConfig()
 	})
 }
 
