@@ -133,7 +133,8 @@ func (s Scenario) isLineAmong(f faultLine, kinds string) bool {
 }
 
 func (s Scenario) isForBrokers(f faultLine) bool {
-	return slices.ContainsFunc(s.candidates(f.target), func(process string) bool {
+	largest := s.withNodes(slices.Max(s.nodes)) // only a cluster has a leader
+	return slices.ContainsFunc(largest.candidates(f.target), func(process string) bool {
 		role, _ := faults.TargetRole(process)
 		return role == faults.Broker
 	})
