@@ -105,6 +105,10 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		c.AtomicBatches, c.UniquePositions = promises.AtomicBatches, promises.UniquePositions
 		c.RevivesConsumers = promises.RevivesConsumers
 		maps.Copy(c.Unpromised, promises.Not)
+		c.ReplicatedCounts = promises.ReplicatesCounts && load.Client == "" && !plan.HasClientProgram()
+		if c.ReplicatedCounts {
+			delete(c.Unpromised, checker.AttemptsTruthful)
+		}
 	}
 	if !worlds.IsSimulated(world) {
 		c.Memory += moreResident

@@ -37,6 +37,9 @@ func addEvidence(dir string, run *reports.Run, plan scenarios.Plan, tally *repor
 		if len(stalls) == 0 { // those are about all producers at once
 			stalls = run.StallWarnings(plan.Phases.Recovery)
 		}
+		if verdict.Status != checker.Fail { // a failure has its hints
+			stalls = append(stalls, reports.NeedsEveryBroker(plan.Target, run.Setup)...)
+		}
 		run.Warnings = append(run.Warnings, stalls...)
 	}
 	about := evidence.Run{Dir: dir, Origin: tally.Origin, End: tally.Origin, Restarts: map[string][]int64{}}

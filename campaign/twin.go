@@ -41,13 +41,13 @@ func adoptTwin(plan scenarios.Plan, o Options, setup *target.Setup, check *check
 	return driver.RecordTwin(o.Dir, setup.Twin)
 }
 
-// locateDangers names the owner's file for each setting that can lose messages. Only a live run calls it,
+// locateDangers names the owner's file for each setting that can lose messages or stall clients. Only a live run calls it,
 // because the files may change afterwards.
 func locateDangers(plan scenarios.Plan, setup *target.Setup) {
 	if setup == nil || !plan.Target.ConfiguredByOwner() {
 		return
 	}
-	dangers := plan.Target.DangersIn(setup)
+	dangers := slices.Concat(plan.Target.DangersIn(setup), plan.Target.StallsIn(setup))
 	if len(dangers) == 0 {
 		return
 	}

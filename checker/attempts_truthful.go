@@ -1,23 +1,30 @@
 package checker
 
-import "pestle/history"
+import (
+	"pestle/history"
+	"pestle/internal/runnote"
+)
 
 // AttemptsTruthful is the name (slug) of the property attempts-truthful.
 const AttemptsTruthful = "attempts-truthful"
 
-const causeAttemptsMiscounted = "attempts-miscounted"
+const (
+	causeAttemptsMiscounted = "attempts-miscounted"
+	causeCountRestarted     = "count-restarted"
+)
 
 func declareAttemptsTruthful() declaration {
 	return declaration{
 		Entry: Entry{
 			Slug: AttemptsTruthful, Class: Safety,
-			Statement:  "a message's attempts field counts its deliveries, starting at 1",
-			Needs:      "the run must redeliver a message during a period without faults",
-			Exemptions: "the count may be wrong after a failover, or if a fault hit a broker, the channel's consumers or their links since the previous delivery; disk I/O faults do not count",
+			Statement:  "a message's attempts field counts its deliveries, starting at 1; a count that the system replicates may skip numbers, but still rises after a failover",
+			Needs:      "the run must redeliver a message during a period without faults, or after a failover if the count is replicated",
+			Exemptions: "the count may be wrong after a failover, or if a fault hit a broker, the channel's consumers or their links since the previous delivery; disk I/O faults do not count; a replicated count may fall only after a majority of the brokers was down, or stored data was damaged",
 			Headline:   "The broker reported a wrong delivery count for message {id}",
 		},
 		causes: []Cause{
 			{AttemptsTruthful, causeAttemptsMiscounted, "0df38805", nil, "attempts field does not match the number of deliveries"},
+			{AttemptsTruthful, causeCountRestarted, "29e49944", nil, "replicated delivery count did not rise after a failover"},
 		},
 		counters: []Counter{
 			{AttemptsTruthful, "first-deliveries", "first deliveries checked", "first delivery checked"},
@@ -49,6 +56,10 @@ type attemptsTruthful struct {
 // consumed checks the attempts field of a delivery. Call it before d is updated with this
 // delivery.
 func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *connection, e *history.Event) {
+	if p.run.cfg.ReplicatedCounts {
+		p.checkRise(d, s, conn, e)
+		return
+	}
 	least, since := int(d.attempts)+1, d.deliveredAt
 	if d.consumes == 0 {
 		since = max(m.firstAttempt(), s.firstReader-1) // No consumer can have received the message earlier.
@@ -81,6 +92,25 @@ func (p *attemptsTruthful) consumed(m *message, d *delivery, s *stream, conn *co
 	p.run.suspectOnPaths(&p.findings, p.run.lossLag(), violation, lost, ways...)
 }
 
+// checkRise checks a redelivery of a system that replicates each count before it delivers. It needs proof that
+// the broker sent this delivery after the previous one, because clients can read them in the other order.
+func (p *attemptsTruthful) checkRise(d *delivery, s *stream, conn *connection, e *history.Event) {
+	const failsOver = gone | networkDown | processStalled | disruptiveCall
+	by, sinceAsked := p.run.consumerByName[e.Src], runnote.SinceAsked(e)
+	isLater := max(conn.openedAt, by.startedAt) > d.deliveredAt || sinceAsked > 0 && e.T-sinceAsked > d.deliveredAt
+	if d.attempts == 0 || !isLater || p.run.onBrokers.any.since(d.deliveredAt-p.run.cfg.Recovery, failsOver) == 0 {
+		return
+	}
+	p.again++
+	if e.Attempts > int(d.attempts) {
+		return
+	}
+	since := d.deliveredAt - noticeLag
+	p.addUnless(p.run.onMajority(since, gone)|p.run.onBrokers.any.since(since, dataDamaged|damagedBroker), newViolation(e, causeCountRestarted,
+		"%s was delivered on %s at %s with an attempts counter of %d, although it had %d at %s, and a majority of the brokers has kept running",
+		e.ID, s, p.run.at(e.T), e.Attempts, d.attempts, p.run.at(d.deliveredAt)))
+}
+
 func (p *attemptsTruthful) result() rawResult {
 	j := rawResult{findings: p.run.conclude(&p.findings), bounds: Bounds{boundNoticeLag: p.run.lossLag()}}
 	j.checked = p.first + p.again + p.exempt - j.findings.excused.total()
@@ -89,7 +119,11 @@ func (p *attemptsTruthful) result() rawResult {
 		"redeliveries":      p.again,
 		"deliveries-exempt": p.exempt + j.findings.excusedLater,
 	}
-	if p.again == 0 {
+	switch {
+	case p.again > 0:
+	case p.run.cfg.ReplicatedCounts:
+		j.missing = append(j.missing, "the attempts counter could not be checked, because no message was redelivered after a failover")
+	default:
 		j.missing = append(j.missing, "the attempts counter could not be checked, because no message was redelivered during a period without faults")
 	}
 	return j

@@ -30,6 +30,7 @@ type Checker struct {
 	loss             noDataLoss
 	producing        producerProgress
 	consuming        consumerProgress
+	survival         survival
 	guarantee        deliveryGuarantee
 	finality         ackFinality
 	drain            drain
@@ -77,9 +78,11 @@ func (c *Checker) Restart(cfg Config) {
 	c.early.byID = make(map[string][]int)
 	c.phantoms.early = &c.early
 	c.hazards.start(c.run, &c.loss.replicas)
+	c.survival = survival{run: c.run, producing: &c.producing, consuming: &c.consuming}
+	c.hazards.failover = &c.survival.result
 	c.startService()
 	c.topics.calls = &c.calls
-	c.refusals.recoveries = &c.recoveries
+	c.refusals.recoveries, c.refusals.loss, c.refusals.ids.run = &c.recoveries, &c.loss, c.run
 	c.recoveries.loading.run = c.run
 	c.finality.slowFinishes = &c.guarantee.slowFinishes
 	c.loss = noDataLoss{outages: &c.hazards.outages, drain: &c.drain, recoveries: &c.recoveries, ordering: &c.ordering, during: make([]int64, len(c.run.faults.kinds))}
@@ -112,6 +115,7 @@ func (c *Checker) Observe(e *history.Event) error {
 		return fmt.Errorf("invalid event %d of %s (%s): %w; this is an error in the history, not in the target",
 			e.Seq, e.Src, what, err)
 	}
+	c.survival.observe(e)
 	return nil
 }
 

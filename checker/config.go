@@ -70,6 +70,10 @@ type Config struct {
 	// that rejoins it, and then deliver them as repeats.
 	RevivesConsumers bool
 
+	// ReplicatedCounts says that a message's attempts field may skip numbers, but rises with every delivery
+	// while a majority of the brokers keeps running. attempts-truthful then checks only that.
+	ReplicatedCounts bool
+
 	// HiddenFaults says that faults may have been injected without being recorded, so a history
 	// without faults is no sign of a run without them.
 	HiddenFaults bool

@@ -98,6 +98,7 @@ func (c *Checker) fault(e *history.Event) error {
 		onBrokers := c.run.faults.active - c.run.faults.onClients
 		for _, f := range list {
 			c.endFault(f)
+			c.survival.faultEnded(f)
 			c.hazards.faultEnded(f)
 		}
 		switch {
@@ -125,6 +126,9 @@ func (c *Checker) fault(e *history.Event) error {
 	c.run.faults.byRef[e.Ref] = append(list, f)
 	c.beginFault(f)
 	c.hazards.faultBegan(f, e.Text)
+	if !c.hazards.hitsClient(f) {
+		c.survival.faultBegan(f)
+	}
 	return nil
 }
 

@@ -47,4 +47,6 @@ func (v hazardView) IsBusy(process string) (sending, receiving bool) {
 	return sending, receiving
 }
 
+func (v hazardView) Failover() hazards.Failover { return *v.log.failover }
+
 func (v hazardView) Watch(o *hazards.Outage) { v.log.outages.add(o, "") }

@@ -20,6 +20,7 @@ type hazardLog struct {
 	leaders   leaders
 	holds     holds
 	replicas  *replicaBacklog
+	failover  *hazards.Failover
 
 	// The observers' functions for the frequent events.
 	sent  []func(producer string, size int)

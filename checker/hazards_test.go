@@ -198,7 +198,6 @@ func TestHazardsFollowFromTheHistory(t *testing.T) {
 		{"another one leads after all were restarted", 3, firstLeads + killOne + killRest + secondLeads + deliveredAtOnce, ""},
 		{"another one leads after all have exited", 3, firstLeads + allExit + secondLeads + deliveredAtOnce, ""},
 		{"the leader outlasts a restart of all, and is replaced later", 3, firstLeads + killOne + killRest + deliveredAtOnce + failoverLater, "leader-change"},
-		{"a node stays down", 3, strings.Replace(killOne, "3000", "7000", 1) + sendsMore + deliveredAtOnce, "long-outage"},
 		{"a node stays down without sends", 3, strings.Replace(killOne, "3000", "7000", 1) + deliveredAtOnce, ""},
 
 		{"a consumer dies holding a message", 1, held + holderDies + deliveredAgain, "redelivery"},
@@ -246,20 +245,6 @@ func TestARedeliveryOnASharedChannelMustReachAnotherConsumer(t *testing.T) {
 	} {
 		if got := testedHazards(hazardVerdict(t, cfg, held+holderDies+redelivery)); got != want {
 			t.Errorf("%s tested %q, want %q", redelivery, got, want)
-		}
-	}
-}
-
-func TestAnOutageThatAPromiseOfAvailabilityHasNotJudgedIsNotTested(t *testing.T) {
-	unserved := strings.Replace(killOne, "3000", "7000", 1) + sendsMore + deliveredAtOnce
-	for lines, want := range map[string]string{
-		unserved: "",
-		unserved + "2700 p1 attempt 3; 2800 p1 ack 3; 2801 o1 consume p1-3 @3 target=broker-2": "long-outage",
-	} {
-		cfg := hazardConfig(3)
-		cfg.Available = true
-		if got := testedHazards(hazardVerdict(t, cfg, lines)); got != want {
-			t.Errorf("%s\ntested %q, want %q", lines, got, want)
 		}
 	}
 }

@@ -25,11 +25,11 @@ func (k *knownStalls) start() {
 func (k *knownStalls) scopes(stall *faults.Stall) (list []*scope) {
 	for _, slug := range stall.Delays {
 		switch slug {
-		case ProducerProgress:
+		case faults.DelaysAcks:
 			list = append(list, &k.ofAcks)
-		case ConsumerProgress:
+		case faults.DelaysDeliveries:
 			list = append(list, &k.ofDeliveries)
-		case ComesBack:
+		case faults.DelaysStarts:
 			list = append(list, &k.ofStarts)
 		}
 	}
@@ -48,7 +48,7 @@ func (r *run) beginStalls(f *fault) {
 	role, _ := faults.RoleOf(f.target)
 	for i := range r.cfg.Stalls {
 		stall := &r.cfg.Stalls[i]
-		if !k.inEpisode || f.spec.Kind != stall.After || role != stall.On || r.isClient(f.peer) {
+		if !k.inEpisode || !slices.Contains(stall.After, f.spec.Kind) || role != stall.On || r.isClient(f.peer) {
 			continue
 		}
 		for _, s := range k.scopes(stall) {

@@ -12,7 +12,7 @@ import (
 func failedLiveness(v Verdict) string {
 	var codes []string
 	for _, p := range v.Properties {
-		if p.Total > 0 && p.Slug != NoDataLoss {
+		if p.Total > 0 && p.Class == Liveness {
 			codes = append(codes, p.Violations[0].Code)
 		}
 	}
@@ -33,7 +33,7 @@ func TestAKnownStallExtendsOnlyItsDeadlinesAfterItsTrigger(t *testing.T) {
 	}
 	cfg := hazardConfig(3)
 	cfg.Exact = true
-	cfg.Stalls = []faults.Stall{{After: faults.Partition, On: faults.Broker, Lasts: 10e9, Delays: []string{ConsumerProgress, ComesBack}}}
+	cfg.Stalls = []faults.Stall{{After: []faults.Kind{faults.Partition}, On: faults.Broker, Lasts: 10e9, Delays: []string{ConsumerProgress, ComesBack}}}
 	for _, c := range []struct{ name, lines, want string }{
 		{"a slow start", began + partition + readyAt(16900), ""},
 		{"a start after the stall and the bound", began + partition + readyAt(17100), causeBrokerNotReady},

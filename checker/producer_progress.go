@@ -19,12 +19,12 @@ func declareProducerProgress() declaration {
 			Slug: ProducerProgress, Class: Liveness,
 			Statement:  "once faults have stopped, every producer gets acks within the recovery bound",
 			Needs:      "every producer must get an ack in a quiet window (fault-free period) after a fault, and that window must outlast the bound or have steady progress",
-			Exemptions: "acks may stop while any fault is active; however, a target that promises availability must keep acking if only a minority of its brokers is killed, stopped, paused or otherwise down",
+			Exemptions: "acks may stop while any fault is active; however, a cluster must serve every producer in the long outage of an episode, and a target that promises availability must keep acking whenever only a minority of its brokers is killed, stopped, paused or otherwise down",
 			Headline:   "Producers got no acknowledgements although the target should have been available",
 		},
 		causes: []Cause{
 			{ProducerProgress, causeNoAckInQuietWindow, "c8b7cbb8", nil, "send not acked within the recovery bound while no fault was active"},
-			{ProducerProgress, causeNoAckWhileAvailable, "93484049", nil, "no ack within the recovery bound although the target should have been available"},
+			{ProducerProgress, causeNoAckWhileAvailable, "93484049", nil, "sends not acked in time although the target should have been available"},
 		},
 		counters: []Counter{
 			{ProducerProgress, "quiet-windows", "quiet windows after a fault", "quiet window after a fault"},

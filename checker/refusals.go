@@ -11,6 +11,7 @@ const Refusals = "refusals"
 
 const (
 	causeConnectionClosed = "connection-closed"
+	causeIDRefused        = "id-refused"
 	causeSendRefused      = "send-refused"
 	causeSendUnanswered   = "send-unanswered"
 )
@@ -19,13 +20,14 @@ func declareRefusals() declaration {
 	return declaration{
 		Entry: Entry{
 			Slug: Refusals, Class: Safety,
-			Statement:  "the target does not refuse or ignore a send, or close a connection, unless there is a fault",
+			Statement:  "the target does not refuse or ignore a send, or close a connection, unless there is a fault, and does not refuse a message ID that it has not stored once no earlier try can be pending",
 			Needs:      "the history must have at least one event",
 			Exemptions: "errors are allowed for the length of the recovery bound after an admin operation, a flood of an episode, or a fault on any broker or the client, and while a restarted broker is within the deadline that comes-back gives it; a broker with damaged data may refuse until it shows that it is sound; the time for an answer starts when the producer's earlier sends are acked",
 			Headline:   "A send was refused or not answered, or a connection was closed, without a cause",
 		},
 		causes: []Cause{
 			{Refusals, causeConnectionClosed, "666cf4c5", nil, "connection closed without a fault to explain it"},
+			{Refusals, causeIDRefused, "39ddbc43", nil, "message ID refused as in use, although it was neither stored nor pending"},
 			{Refusals, causeSendRefused, "6112c71d", nil, "send refused without a fault to explain it"},
 			{Refusals, causeSendUnanswered, "45abe5b3", nil, "send not answered, without a fault to explain it"},
 		},
@@ -54,6 +56,8 @@ type refusals struct {
 	run *run
 	findings
 	recoveries  *comesBack
+	loss        *noDataLoss
+	ids         refusedIDs
 	obligations int64 // Number of outcomes of sends, and of closed connections that were judged.
 	refused     int64
 	ended       int64 // Number of consumer connections that closed.
@@ -152,6 +156,9 @@ func (p *refusals) consumerDisconnected(by *consumer, broker int, e *history.Eve
 func (p *refusals) result() rawResult {
 	j := rawResult{findings: p.clone(), checked: p.obligations - p.excused.total(), bounds: Bounds{boundRecovery: p.run.cfg.Recovery, boundNoticeLag: noticeLag},
 		exposure: counts{"sends-refused": p.refused, "sends-unanswered": p.unanswered, "consumer-disconnects": p.ended}}
+	if len(p.ids.suspects) > 0 && p.loss.couldShowLoss() {
+		p.ids.addUnstored(&j.findings)
+	}
 	if p.run.now == 0 {
 		j.missing = append(j.missing, emptyHistory)
 	}

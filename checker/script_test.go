@@ -178,7 +178,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 	case "stored":
 		e.Topic, e.Channel, e.ID = testTopic, args[0], longID(args[1])
 	case "stopped", "connected", "disconnected", "tick", "replayed", "deaf", "holding", "answering", "credit", "mistake", "cut-short", "fresh-consumers":
-	case "flood", "settling", "episode-began", "episode-ended":
+	case "flood", "failover", "settling", "episode-began", "episode-ended":
 		e.Ref = 1
 	case "met-messages", "channel-unread":
 	default:

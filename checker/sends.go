@@ -134,6 +134,7 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 	}
 	t.outcome = how
 	c.refusals.obligations++
+	c.refusals.ids.answered(&c.refusals.findings, m, number, e)
 	c.producing.answered(m, how)
 	if how != unknown {
 		m.topic.expiry.settled(m, e.T)

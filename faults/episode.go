@@ -35,18 +35,19 @@ const (
 	Long      Evidence = "long"       // the producers send long messages, and Count more sends have been acknowledged
 	Answered  Evidence = "answered"   // the consumers have answered the messages that they held
 	Served    Evidence = "served"     // the brokers serve every client again
+	Survived  Evidence = "survived"   // the other brokers serve every client, or have failed to within Count ns
 	Elapsed   Evidence = "elapsed"    // the condition's whole time has passed
 	Idle      Evidence = "idle"       // the producers have sent nothing for the condition's whole time
 )
 
 func kindsOfEvidence() []Evidence {
-	return []Evidence{Empty, Publishing, Waiting, Held, Delayed, Large, Sends, Acks, Replaced, Struck, Healed, Restarted, Started, TakenOver, Long, Answered, Served, Elapsed, Idle}
+	return []Evidence{Empty, Publishing, Waiting, Held, Delayed, Large, Sends, Acks, Replaced, Struck, Healed, Restarted, Started, TakenOver, Long, Answered, Served, Survived, Elapsed, Idle}
 }
 
 // Condition is a wait for evidence.
 type Condition struct {
 	For    Evidence `json:"for"`             // the name of the condition that must hold, such as "acks" or "healed"
-	Count  int64    `json:"count,omitempty"` // number of messages or sends, if the evidence has one
+	Count  int64    `json:"count,omitempty"` // number of messages or sends, if the evidence has one; for survived, the bound in ns
 	Within int64    `json:"within"`          // the wait ends after this many ns even without the evidence
 }
 

@@ -9,11 +9,11 @@ import (
 func longOutage() Hazard {
 	return Hazard{
 		Name:    "long-outage",
-		Means:   "a minority of the brokers stays down beyond the recovery bound while publishes go on",
+		Means:   "a minority of the brokers stays down until the others serve every producer and every channel",
 		Finds:   "a cluster that serves nobody without one node",
 		Example: "{kind: kill, target: leader, for: 1m, when: last}, for longer than phases.recovery",
 
-		Needs: Needs{Cluster: true, Restarts: oneOf(faults.Kill, faults.Stop)},
+		Needs: Needs{Cluster: true, Limit: func(s Setup) string { return s.NoFailover }, Restarts: oneOf(faults.Kill, faults.Stop)},
 		Episodes: func(s Space) []Episode {
 			return []Episode{{Rank: 2, Queues: anyBacklog(), MainFaults: oneOf(s.Restart), Victims: oneBroker(), Recipe: Recipe{Outlasts: true}}}
 		},
@@ -34,6 +34,7 @@ type minorityOutages struct {
 	down    int // The number of active faults that have ended a broker.
 	current minorityOutage
 	long    Evidence // Of the outages that have ended.
+	stalled int64    // The number of those that outlasted the recovery bound, and decided nothing.
 }
 
 type minorityOutage struct {
@@ -68,10 +69,23 @@ func (o *minorityOutages) update() {
 		o.current.since = cmp.Or(o.current.since, o.run.Now())
 		return
 	}
-	if o.isLong() {
-		o.long = Evidence{Count: o.long.Count + 1, Unserved: max(o.long.Unserved, o.longestWait())}
-	}
+	o.end()
 	o.current = minorityOutage{}
+}
+
+// end counts the outage if it has shown whether the cluster serves. One that ends at a fixed time must also be long.
+func (o *minorityOutages) end() {
+	failover := o.run.Failover()
+	isAwaited := failover.Awaited && o.current.since > 0
+	if !isAwaited && !o.isLong() {
+		return
+	}
+	o.long.Unserved = max(o.long.Unserved, o.longestWait())
+	if failover.Served || failover.Failed {
+		o.long.Count++
+	} else if o.isLong() {
+		o.stalled++
+	}
 }
 
 func (o *minorityOutages) sent(string, int) {
@@ -103,11 +117,8 @@ func (o *minorityOutages) evidence(end End) Evidence {
 	if found.Count > 0 && o.isLong() {
 		found.Unserved = max(found.Unserved, o.longestWait())
 	}
-	// The promise was neither kept nor violated if the outage has ended within an extended deadline.
-	promises := o.run.Promises()
-	isUndecided := promises.Available && found.Unserved > promises.Recovery && !end.Unavailable
-	if isUndecided {
-		found.Count = 0
+	if o.run.Promises().Available && end.Unavailable { // Such a target has the recovery bound in every outage.
+		found.Count += o.stalled
 	}
 	return found
 }

@@ -42,6 +42,7 @@ type Setup struct {
 	NoSyncs    string // a clause: this release cannot sync its writes
 	NoBlackout string // a sentence: the system relies on its replicas in place of syncs
 
+	NoFailover    string // a sentence: the cluster need not serve while one broker is down
 	NoCuts        string // a clause: Pestle cannot cut the links between the brokers
 	NoLeader      string // a clause: Pestle cannot see the leader
 	NoForgetting  string // a clause: the consumers cannot ignore a message

@@ -23,8 +23,17 @@ type Run interface {
 	// IsBusy reports whether a process is a producer that has just been sending, or a consumer that has
 	// just been receiving.
 	IsBusy(process string) (sending, receiving bool)
+	// Failover returns how the clients have fared since a fault last ended a broker.
+	Failover() Failover
 	// Watch makes the checker set the outage's field Proven once a message has come through it.
 	Watch(*Outage)
+}
+
+// Failover is how the clients have fared while a broker was down.
+type Failover struct {
+	Awaited bool // The outage lasts until they are served, or have missed their deadline.
+	Served  bool // The other brokers have served every producer and every channel.
+	Failed  bool // A client has missed that deadline.
 }
 
 // Promises holds what a target promises about its cluster.

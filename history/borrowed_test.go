@@ -30,6 +30,7 @@ var plainUses = map[string]string{
 	"checker punctual.consumed":                            "Size",
 	"checker retryable":                                    "Defer Size",
 	"checker run.joinBatch":                                "Defer",
+	"history/failover Watch.send":                          "Defer",
 	"reports messageMoment":                                "Size",
 	"reports/internal/suspects delivery.answer":            "Defer",
 	"reports/internal/suspects messages.add":               "Defer",

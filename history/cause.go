@@ -7,6 +7,7 @@ const (
 	CauseErrorCode       = "error-code"        // the target answered with an error code
 	CauseAborted         = "aborted"           // the send's transaction was not committed
 	CauseAbortedByTarget = "aborted-by-target" // the target ended the send's transaction with an error code
+	CauseIDInUse         = "id-in-use"         // the target answered that it is still storing an earlier try of the message
 	CauseNotWaitedFor    = "not-waited-for"    // the producer repeats the send on purpose, before it has taken the answer
 	CauseOther           = "other"             // anything else, such as a timeout or a lost connection
 )

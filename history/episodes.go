@@ -11,6 +11,10 @@ const (
 	NoteFlood = "flood"
 	// NoteUnread says that the harness stops the consumers of Channel, which keeps its backlog until one starts again.
 	NoteUnread = "channel-unread"
+	// NoteFailover says that one broker stays down in the episode with the number Ref until the others serve
+	// every producer and channel; see Failover.
+	NoteFailover = "failover"
+
 	// NoteSettling says that the episode with the number Ref has had its last fault, and that no other
 	// follows until every channel with a consumer has delivered the messages that were acked before this
 	// note. See Settling.
@@ -83,3 +87,17 @@ func (x Settling) Note() Event {
 func (e *Event) Settling() Settling {
 	return Settling{Episode: e.Ref, Returns: e.Defer, Frozen: e.Target}
 }
+
+// Failover is the content of a NoteFailover.
+type Failover struct {
+	Episode int   // the episode's number in the plan, from 1
+	Within  int64 // the time in which every client must be served, in ns
+}
+
+// Note returns the line of the history.
+func (x Failover) Note() Event {
+	return Event{Ev: Note, What: NoteFailover, Ref: x.Episode, Defer: x.Within}
+}
+
+// Failover returns the content of a NoteFailover.
+func (e *Event) Failover() Failover { return Failover{Episode: e.Ref, Within: e.Defer} }

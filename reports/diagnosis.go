@@ -174,6 +174,8 @@ func (f *brokerFailure) diagnose(trial *FileTrial) *Diagnosis {
 		if f.plan.Target.Size() > 1 {
 			who = "One " + who + " broker"
 		}
+	case checker.ProducerProgress, checker.ConsumerProgress:
+		f.hintAtStall(d)
 	case checker.CommitMonotonic:
 		d.hintAt(f.explainingDangers())
 	case checker.NoDataLoss, checker.LastValue:

@@ -142,7 +142,7 @@ func (list Hazards) Rows() (rows []HazardRow) {
 func (r HazardRow) Glyph() string { return page.Glyph(string(r.Outcome)) }
 
 // Warnings returns a sentence if a cluster served nobody for longer than the recovery bound, in ns,
-// while only a minority of it was down. No property demands service then, unless the system promises it.
+// while only a minority of it was down. The deadline for that is longer, if there is one.
 // It also returns one for each hazard that a run has tried in vain to test.
 func (list Hazards) Warnings(recovery int64) (warnings []string) {
 	for _, h := range list {
@@ -154,7 +154,7 @@ func (list Hazards) Warnings(recovery int64) (warnings []string) {
 	if i < 0 {
 		return warnings
 	}
-	return append(warnings, fmt.Sprintf("No publish was acknowledged for %s while a minority of the brokers was down, so there was no failover within the recovery bound of %s.",
+	return append(warnings, fmt.Sprintf("No publish was acknowledged for %s while a minority of the brokers was down, which is longer than the recovery bound of %s.",
 		format.Span(list[i].Unserved), format.Span(recovery)))
 }
 

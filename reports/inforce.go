@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/systems/target"
 )
@@ -187,6 +188,25 @@ func (f *brokerFailure) hintAtLoss(d *Diagnosis) {
 	default:
 		d.Remedies = append(d.Remedies, t.LossySettings(f.outage())...)
 	}
+}
+
+// hintAtStall adds a hint for each setting that may explain why a client was not served without one broker.
+func (f *brokerFailure) hintAtStall(d *Diagnosis) {
+	if f.setup != nil && checker.IsAboutFailover(f.first.Code) {
+		d.hintAt(f.plan.Target.StallsIn(f.setup))
+	}
+}
+
+// NeedsEveryBroker returns a warning for each setting that keeps clients waiting while one broker is down. A run
+// can pass with it, if its outage hits another broker.
+func NeedsEveryBroker(t target.Target, s *target.Setup) (warnings []string) {
+	if s == nil || !t.ConfiguredByOwner() {
+		return nil
+	}
+	for _, e := range t.StallsIn(s) {
+		warnings = append(warnings, describeDanger(e))
+	}
+	return warnings
 }
 
 func (d *Diagnosis) hintAt(dangers []target.Endangered) {

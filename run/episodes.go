@@ -58,6 +58,7 @@ type episode struct {
 	acksBefore, bytesBefore int64 // the ledger's counts when it began
 	floods                  bool  // the history says that the producers flood the brokers
 	settling                settling
+	failover                failoverWait
 }
 
 func newEpisodes(plan scenarios.Plan) episodes {

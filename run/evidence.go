@@ -82,6 +82,8 @@ func (m *Machine) prepare(c faults.Condition) {
 		m.flood(c.Count)
 	case faults.Long:
 		m.tellForEpisode(producers, Effect{Kind: RushLong, Count: longMessages})
+	case faults.Survived:
+		m.beginFailover(c)
 	case faults.Answered:
 		m.tellForEpisode(m.clients(faults.Consumer), Effect{Kind: Release})
 	}
@@ -147,6 +149,8 @@ func (m *Machine) holds(c faults.Condition, w *wait, ending *action) bool {
 		return m.messagesIn(faults.Held, m.now) == 0
 	case faults.Served:
 		return m.serves()
+	case faults.Survived:
+		return m.failoverIsOver(c.Count)
 	case faults.Elapsed, faults.Idle:
 		return false
 	case faults.Sends:

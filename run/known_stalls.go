@@ -22,3 +22,11 @@ func (m *Machine) prolongStalls(a *action) {
 // afterStalls returns the time from which a wait counts that began at the given one. Both are on the clock
 // of Machine.activeTime.
 func (m *Machine) afterStalls(since int64) int64 { return max(since, m.episodes.stalledUntil) }
+
+// blowStallsAcks reports whether a blow of the episode in progress may keep the brokers from acknowledging.
+func (m *Machine) blowStallsAcks() bool {
+	return slices.ContainsFunc(m.plan.Stalls, func(stall faults.Stall) bool {
+		triggers := func(a *action) bool { return stall.IsTriggeredBy(a.fault) }
+		return slices.Contains(stall.Delays, faults.DelaysAcks) && slices.ContainsFunc(m.episodes.current.blows, triggers)
+	})
+}

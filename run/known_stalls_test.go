@@ -8,7 +8,7 @@ import (
 
 func TestAnEpisodeOutlastsAKnownStall(t *testing.T) {
 	plan := episodePlan(stepOf(1, 1000, faults.Kill, "broker-1"), stepOf(2, 1001, faults.Kill, "broker-2"))
-	plan.Stalls = []faults.Stall{{After: faults.Kill, On: faults.Broker, Lasts: minute}}
+	plan.Stalls = []faults.Stall{{After: []faults.Kind{faults.Kill}, On: faults.Broker, Lasts: minute}}
 	stalled := func() *Machine {
 		m := booted(t, plan)
 		play(t, m, []script{

@@ -323,6 +323,8 @@ func (m *Machine) handleEvent(ev *Event) {
 		m.broken = true
 	case Owed:
 		m.episodes.current.settling.isOwed = m.episodes.current.settling.begun
+	case Unserved:
+		m.episodes.current.failover.overdue = true
 	case Stranded:
 		m.episodes.stranded = true
 	case EffectsSettled:
@@ -362,6 +364,7 @@ func (m *Machine) Observe(now int64, e history.Event) {
 	}
 	m.replicas.observe(&e)
 	m.episodes.messages.Observe(&e)
+	m.episodes.current.failover.watch.Observe(&e)
 	m.fresh.observe(&e)
 	if m.drain != nil {
 		m.drain.Observe(e)

@@ -80,6 +80,7 @@ const (
 
 	Broken   // the run has failed, because a broker did not come back or an administrative call did not succeed
 	Owed     // a message is late after an episode, and only a busy machine may excuse that
+	Unserved // the run has failed, because a client was not served in the outage that is in progress
 	Stranded // the run has failed, because a message was not delivered after an episode
 
 	// Calling says that the broker Process is about to make the file operation Text. The host holds

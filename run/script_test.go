@@ -124,6 +124,8 @@ func eventOf(text string, now int64) (ev Event, lines []history.Event) {
 		ev = Event{Kind: Overdue, Process: words[1]}
 	case "down":
 		ev = Event{Kind: Down}
+	case "unserved":
+		ev = Event{Kind: Unserved}
 	case "owed":
 		ev = Event{Kind: Owed}
 	case "not-down":

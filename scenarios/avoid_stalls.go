@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"pestle/checker"
 	"pestle/faults"
 )
 
@@ -46,10 +45,10 @@ func (p *Plan) skipTakeOvers(stall faults.Stall) {
 
 func (p Plan) validateStalls() error {
 	for _, stall := range p.Stalls {
-		unknown := without(stall.Delays, checker.ProducerProgress, checker.ConsumerProgress, checker.ComesBack)
+		unknown := without(stall.Delays, faults.DelaysAcks, faults.DelaysDeliveries, faults.DelaysStarts)
 		if len(unknown) > 0 || stall.Lasts < 0 || stall.Lasts > longestKnownStall {
 			return fmt.Errorf("stall %.64q must last 0..%d ns, and can delay only %s, %s and %s",
-				stall.Bug, longestKnownStall, checker.ProducerProgress, checker.ConsumerProgress, checker.ComesBack)
+				stall.Bug, longestKnownStall, faults.DelaysAcks, faults.DelaysDeliveries, faults.DelaysStarts)
 		}
 	}
 	return nil

@@ -207,7 +207,9 @@ func describeConditions(list []faults.Condition) string {
 	var phrases []string
 	for _, c := range list {
 		phrase := fmt.Sprintf("%s (within %s)", c.For, form.FormatDuration(c.Within))
-		if c.Count > 0 {
+		if c.For == faults.Survived {
+			phrase = "every client is served, which it must be within " + form.FormatDuration(c.Count)
+		} else if c.Count > 0 {
 			phrase = fmt.Sprint(c.Count, " ", phrase)
 		}
 		phrases = append(phrases, phrase)

@@ -35,7 +35,7 @@ func listedEpisodeKeys() []form.Key {
 		choice("victim", victims(), "Who gets the main fault. In a cluster, the default is all. With each, the brokers are redeployed one at a time. With consumer, one that holds messages is paused, or in the last episode killed, and the others must take over."),
 		{Path: episodesKey + "[].channel", Shape: form.Name, About: "The channel whose messages wait or are held. The default is the channel with the fewest consumers, or with the most if the victim is consumer."},
 		{Path: episodesKey + "[].broker", Shape: form.Number, Lo: 1, Hi: maxListedBroker, About: "The number of the victim one. By default the seed draws it."},
-		choice("long", onOrOff, "Whether the partition, or else the outage, lasts beyond phases.recovery. A stall of the connections, or the outage of a single broker, lasts beyond the lease."),
+		choice("long", onOrOff, "Whether the partition, or else the outage, lasts beyond phases.recovery. The outage of one broker of a cluster lasts until the others serve every client, which they must. A stall of the connections, or the outage of a single broker, lasts beyond the lease."),
 		choice("error", append(writeErrors(), readErrors()...), "How failing-writes or failing-reads fail. The defaults are short-writes and all-reads."),
 		choice("all_files", onOrOff, "Whether failing reads, writes or syncs hit every file, and not only those that hold messages."),
 		choice("model", []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal}, "The model of the episode's power losses. By default they have none."),

@@ -228,7 +228,7 @@ func (w *stepWriter) removeConsumers() {
 	if w.Queue == faults.Large {
 		channels = append(without(w.plan.Workload.durableChannels(), keptChannel, w.Channel), w.Channel)
 	}
-	until := []faults.Condition{when(faults.Restarted, 0, stepWithin)}
+	until := []faults.Condition{when(w.consumersReturnAt(), 0, stepWithin)}
 	w.add(faults.Fault{Kind: faults.Kill, For: stepWithin, Until: until, Maybe: true}, w.plan.Workload.consumersOf(channels...)...)
 }
 
@@ -387,6 +387,8 @@ func (w *stepWriter) strike(victims []string) {
 	f := w.blow()
 	failsOver := w.Victim == faults.VictimLeader && w.Impairment == "" && w.Moment == ""
 	switch {
+	case w.awaitsFailover():
+		w.untilFailover(&f)
 	case w.Details.Long && w.Impairment == "" && !clustered(w.space.target): // no other broker has to serve meanwhile
 		f.For = min(max(w.plan.Workload.MsgTimeout, longestDelay), longestIsolation) + second
 	case w.Details.Long && w.Impairment == "":

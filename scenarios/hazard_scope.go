@@ -58,6 +58,7 @@ func (p Plan) hazardSetup() hazards.Setup {
 		NoSyncs:    unsynced.Why,
 		NoBlackout: whyNoBlackout(t),
 
+		NoFailover:    p.whyNoFailover(),
 		NoCuts:        whyNot("", target.PeerLinks),
 		NoLeader:      whyNot("", target.Leader),
 		NoForgetting:  whyNot(p.Workload.Client, target.Forget),

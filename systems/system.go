@@ -167,6 +167,9 @@ type Promises struct {
 	// RevivesConsumers says that the cluster may offer messages to the dead consumers of a node that
 	// rejoins it. Those messages arrive later and out of order, marked as repeats.
 	RevivesConsumers bool
+	// ReplicatesCounts says that a majority stores each delivery's count before the delivery, so the count rises
+	// through a failover. attempts-truthful then checks that, although Not lists it.
+	ReplicatesCounts bool
 
 	// Retention holds the limits beyond which the workload's topic may discard messages.
 	// The zero value says that it discards none that a channel still needs.

@@ -16,7 +16,7 @@ import (
 func Checked(check *checker.Checker) Options {
 	return Options{
 		Sink: check.Observe, Verdict: check.Verdict, Certain: check.Certain,
-		Overdue: check.Overdue, Broken: check.Broken, Down: check.Down, Owes: check.Owes, WouldMiss: check.WouldMiss,
+		Overdue: check.Overdue, Broken: check.Broken, Down: check.Down, Owes: check.Owes, Unserved: check.Unserved, WouldMiss: check.WouldMiss,
 	}
 }
 

@@ -79,6 +79,9 @@ type Options struct {
 	// Owes reports whether a message is late after an episode; see run.Owed. It may be nil, and is used only
 	// together with Overdue.
 	Owes func() bool
+	// Unserved reports whether a client has missed its deadline in an outage; see run.Unserved. It may be nil,
+	// and is used only with Overdue.
+	Unserved func() bool
 	// Down reports whether the events so far prove that the brokers have not come back; see run.Down.
 	// It may be nil, and is used only together with Overdue.
 	Down func() bool

@@ -44,6 +44,9 @@ func (l *runner) askChecker(now time.Time) {
 	if l.Owes != nil && l.Owes() {
 		l.enqueue(run.Event{Kind: run.Owed})
 	}
+	if l.Unserved != nil && l.Unserved() {
+		l.enqueue(run.Event{Kind: run.Unserved})
+	}
 	for _, n := range l.nodes {
 		if l.probing[n.Name] != nil && l.Overdue(n.Name) {
 			l.enqueue(run.Event{Kind: run.Overdue, Process: n.Name})

@@ -207,6 +207,9 @@ func guaranteesOf(t *testing.T, tested target.Target) map[string]string {
 	for property, why := range p.Not {
 		guarantees["`"+property+"`"] = "Not promised: " + why + "."
 	}
+	if p.ReplicatesCounts {
+		guarantees["`"+checker.AttemptsTruthful+"`"] = "Only that the count rises after a failover: " + p.Not[checker.AttemptsTruthful] + "."
+	}
 	return guarantees
 }
 

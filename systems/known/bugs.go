@@ -148,6 +148,13 @@ func rabbitMQBugs() []signature {
 			return s.loggedBy("rabbit_fifo_v3") > 0 && s.loggedBy("update_consumer") > 0 && s.ackedBetween(s.trigger[1].From, s.At)
 		},
 	}, {
+		Bug:    Bug{"rabbitmq-dead-leader", "a new channel's messages are rejected until a queue's former leader is back", "", "rabbitmq"},
+		system: "rabbitmq", before: "4.0", trigger: []step{{kinds: down}}, causes: "producer-progress/no-ack-while-available",
+		evidence: func(s sighting) bool {
+			isReplicated := s.Target.Setting("queues") == "quorum" && s.Target.Replicas() >= 3
+			return isReplicated && s.At <= s.last().To && strings.Contains(s.Detail, "got no ack")
+		},
+	}, {
 		Bug:    Bug{"rabbitmq-15725", "a kill during a declaration leaves an unusable queue", issues + "15725", "rabbitmq"},
 		system: "rabbitmq", trigger: []step{{kinds: "topics/create"}, {kinds: "kill", during: true}}, causes: "admin-calls/call-failed admin-calls/call-had-no-effect", within: 5 * time.Minute,
 		evidence: func(s sighting) bool {

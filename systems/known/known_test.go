@@ -265,3 +265,17 @@ func TestSeveralBugsCanExplainOneCause(t *testing.T) {
 		}
 	}
 }
+
+func TestADeadLeaderOfRabbitMQExplainsOnlyAReplicatedQueue(t *testing.T) {
+	kill := Fault{Fault: faults.Fault{Kind: faults.Kill, Target: "broker-1"}, From: minute, To: 3 * minute}
+	v := Violation{Property: "producer-progress", Code: "no-ack-while-available", At: 2 * minute, Detail: "producer-1 got no ack by 120 s"}
+	for _, c := range []struct {
+		version, queues string
+		want            bool
+	}{{"3.10.8", "quorum", true}, {"3.10.8", "classic", false}, {"4.2.5", "quorum", false}} {
+		r := Run{Target: target.Target{Kind: "rabbitmq", Nodes: 3, Settings: map[string]string{"queues": c.queues}}, Version: c.version, Faults: []Fault{kill}}
+		if _, matches := r.Match([]Violation{v}); matches != c.want {
+			t.Errorf("%s with %s queues matches: %t", c.version, c.queues, matches)
+		}
+	}
+}

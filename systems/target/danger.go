@@ -10,7 +10,8 @@ import (
 
 // This file says which properties of topics and brokers lose acknowledged messages.
 
-// Danger is a property whose value is known to lose acknowledged messages, or the positions of consumers.
+// Danger is a property whose value is known to lose acknowledged messages or the positions of consumers. One
+// from Target.StallsIn keeps clients waiting instead.
 type Danger struct {
 	Name   string // the property
 	After  Outage // the mildest outage in which it does so; NoOutage for an eviction
@@ -92,8 +93,9 @@ func natsDangers(p Properties, _ int) []Danger {
 	return list
 }
 
+const useQuorum = "Declare the queues as durable, with x-queue-type=quorum. To test that first, use --set target.settings.queues=quorum."
+
 func rabbitMQDangers(p Properties, copies int) []Danger {
-	const useQuorum = "Declare the queues as durable, with x-queue-type=quorum. To test that first, use --set target.settings.queues=quorum."
 	var list dangers
 	list.addIf(p.Value("durable") == "false", Danger{"durable", BrokerEnded, "deletes the queue when its node ends", useQuorum})
 	switch {

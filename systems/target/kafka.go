@@ -17,7 +17,7 @@ func kafka() Kind {
 		Name: "kafka", port: 9092, About: "Apache Kafka", SharesTopics: true, TakesConfig: true, SessionOutlivesKill: true, AdvertisesCanonicalName: true,
 		product: "Kafka", flagExample: "--override=min.insync.replicas=2",
 		topics:  kafkaTopics(),
-		dangers: kafkaDangers, replicas: "replication.factor",
+		dangers: kafkaDangers, stalls: kafkaStalls, replicas: "replication.factor",
 		headline:       []string{"partitions", "replication.factor", "min.insync.replicas", "acks"},
 		unsafeDefaults: Properties{{Name: "min.insync.replicas", Value: "1"}, {Name: "flush.messages", Value: "9223372036854775807"}},
 		risks: []risk{
@@ -32,7 +32,7 @@ func kafka() Kind {
 		EmulatedCost: "one broker took 120 CPU seconds to start and serve for five seconds",
 		Installation: "`pestle systems install` downloads a release from Maven Central (4.4.0 by default), so it requires `mvn`. Kafka 4 runs on Java 17 or later. If no release is installed, Pestle uses the Kafka in `KAFKA_HOME`.",
 		Nodes:        []int{1, 3},
-		pace:         recoveryTimes{alone: 10, cluster: 15},
+		pace:         recoveryTimes{alone: 10, cluster: 15, notice: 30}, // replica.lag.time.max.ms
 		Versions:     true,
 		Copier:       true,
 		Settings: []Setting{

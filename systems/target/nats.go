@@ -10,7 +10,7 @@ func nats() Kind {
 		product: "NATS",
 		topics:  natsTopics(),
 		files:   fileLayout{size: 32_000, overhead: 34 + len("NATS/1.0\r\nNats-Msg-Id: \r\n\r\n"), named: true},
-		dangers: natsDangers, replicas: "num_replicas",
+		dangers: natsDangers, stalls: natsStalls, replicas: "num_replicas",
 		headline:       []string{"storage", "num_replicas", "retention", "sync_interval"},
 		unsafeDefaults: Properties{{Name: "sync_interval", Value: "2m0s"}},
 		risks: []risk{
@@ -24,7 +24,7 @@ func nats() Kind {
 		Model:        "NATS with JetStream. A topic is a stream, and a channel is a durable consumer.",
 		Installation: "`pestle systems install` builds any release of NATS from source (the newest by default), so it requires Go. If no release is installed, Pestle uses the `nats-server` on `PATH`. For releases before 2.10, set `sync_interval` under `target.settings` to `2m` or `best`; `targets/nats` already does.",
 		Nodes:        []int{1, 3},
-		pace:         recoveryTimes{cluster: 6},
+		pace:         recoveryTimes{cluster: 6, notice: 20}, // two elections
 		HTTP:         true,
 		Versions:     true,
 		Settings: []Setting{

@@ -5,7 +5,10 @@ package target
 import "cmp"
 
 // recoveryTimes holds rough times from a kill until a system serves again, in seconds. 0 means the usual time.
-type recoveryTimes struct{ alone, cluster int64 }
+type recoveryTimes struct {
+	alone, cluster int64
+	notice         int64 // see Target.NoticesDeathWithin; 0 if the recovery bound is enough
+}
 
 // TypicalRecovery returns about how long the target needs to serve again after a kill, in ns. It sizes
 // plans and estimates, and is never a deadline.

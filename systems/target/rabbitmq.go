@@ -9,7 +9,7 @@ func rabbitmq() Kind {
 	return Kind{
 		Name: "rabbitmq", port: 5672, httpPort: 15672, About: "RabbitMQ", SharesTopics: true, TakesConfig: true,
 		product: "RabbitMQ",
-		dangers: rabbitMQDangers, replicas: "x-quorum-initial-group-size",
+		dangers: rabbitMQDangers, stalls: rabbitMQStalls, replicas: "x-quorum-initial-group-size",
 		headline: []string{"x-queue-type", "x-quorum-initial-group-size", "ha-mode", "ha-params"},
 		risks: []risk{
 			{setting: "messages", values: []string{"transient"}, after: BrokerEnded, why: "lets a classic queue drop its messages in a restart", remedy: "persistent"},
@@ -26,7 +26,7 @@ func rabbitmq() Kind {
 		EmulatedCost: rabbitMQEmulatedCost,
 		Installation: "By default, `pestle systems install` unpacks the RabbitMQ and Erlang packages from apt. Other releases come from conda-forge, which requires micromamba, mamba or conda. If no release is installed, Pestle uses the RabbitMQ in `/usr/lib/rabbitmq`.",
 		Nodes:        []int{1, 3},
-		pace:         recoveryTimes{alone: 10, cluster: 15},
+		pace:         recoveryTimes{alone: 10, cluster: 15, notice: 75}, // Erlang's net_ticktime, and its next tick
 		HTTP:         true,
 		Versions:     true,
 		Settings: []Setting{
@@ -75,7 +75,7 @@ func rabbitmqStream() Kind {
 	return Kind{
 		Name: "rabbitmq-stream", port: 5552, httpPort: 15672, About: "RabbitMQ streams",
 		product:  "RabbitMQ",
-		headline: []string{"initial-cluster-size"}, replicas: "initial-cluster-size",
+		headline: []string{"initial-cluster-size"}, replicas: "initial-cluster-size", stalls: rabbitMQStreamStalls,
 		WithoutHTTP:  Reasons{},
 		Logins:       Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
 		URLPrefix:    "rabbitmq-stream://guest:guest@",
@@ -84,7 +84,7 @@ func rabbitmqStream() Kind {
 		EmulatedCost: rabbitMQEmulatedCost,
 		Installation: "RabbitMQ 3.11 or later is required (4.2.5 by default). Releases come from the same sources as those of `rabbitmq`, but are installed separately.",
 		Nodes:        []int{1, 3},
-		pace:         recoveryTimes{alone: 10, cluster: 15},
+		pace:         recoveryTimes{alone: 10, cluster: 15, notice: 75}, // Erlang's net_ticktime, and its next tick
 		HTTP:         true,
 		Versions:     true,
 		fragile: map[hazards.Fragility]string{

@@ -18,7 +18,7 @@ func redis() Kind {
 		Model:        "Redis Streams. A topic is a stream, and a channel is a consumer group. A three-node cluster has a primary and two replicas, with a sentinel that handles failover.",
 		Installation: "Redis 6.2 or later is required. By default, `pestle systems install` unpacks the Redis package from apt. Other releases come from conda-forge, which requires micromamba, mamba or conda. If no release is installed, Pestle uses the `redis-server` on `PATH`.",
 		Nodes:        []int{1, 3},
-		pace:         recoveryTimes{cluster: 6},
+		pace:         recoveryTimes{cluster: 6, notice: 30}, // a sentinel's down-after-milliseconds
 		Versions:     true,
 		Settings: []Setting{
 			{Name: "appendonly", About: "whether a server logs every write to an append-only file (AOF)", Choices: []string{"yes", "no"}, AtStart: true},

@@ -16,7 +16,7 @@ type InForce struct {
 	Property
 	Brokers []string `json:"brokers,omitempty"` // the brokers that have this value, if others have another
 	Matters bool     `json:"matters,omitempty"` // whether the summary shows it
-	File    string   `json:"file,omitempty"`    // for a value that can lose messages, the owner's file that sets it as FILE:LINE, or only FILE if no line was found
+	File    string   `json:"file,omitempty"`    // for a value that can lose messages or stall clients, the owner's file that sets it as FILE:LINE, or only FILE if no line was found
 }
 
 // Endangered is a setting in force with its danger.
@@ -26,13 +26,16 @@ type Endangered struct {
 }
 
 // DangersIn returns the settings of a setup that can lose messages. They point into it.
-func (t Target) DangersIn(s *Setup) (found []Endangered) {
+func (t Target) DangersIn(s *Setup) []Endangered { return s.endangered(t.Dangers) }
+
+// endangered returns the settings in which a function finds a danger.
+func (s *Setup) endangered(dangersOf func(Properties) []Danger) (found []Endangered) {
 	var all Properties
 	for _, setting := range s.Settings {
 		all = append(all, setting.Property)
 	}
 	for i, setting := range s.Settings {
-		for _, d := range t.Dangers(append(s.besides(setting), all...)) {
+		for _, d := range dangersOf(append(s.besides(setting), all...)) {
 			if d.Name == setting.Name {
 				found = append(found, Endangered{&s.Settings[i], d})
 			}

@@ -152,6 +152,7 @@ type Kind struct {
 	files   fileLayout                   // See Target.FillingBody.
 
 	dangers  func(p Properties, copies int) []Danger // See Target.Dangers.
+	stalls   func(Properties) []Danger               // See Target.StallsIn.
 	headline []string                                // See Target.Matters.
 
 	unsafeDefaults Properties // The defaults that lose messages; see Target.Dangers.

@@ -116,7 +116,7 @@ func natsTriggers() []Trigger {
 		Faults: "partition", concerns: catchesUpLate,
 	}, {
 		Bug: "nats-stuck-catchup", Reason: "The deadlines for deliveries and for a server's readiness do not run for 2 minutes after an episode with a partition, because NATS can take over a minute to bring back a leader that was cut off.",
-		Stall:    &faults.Stall{After: faults.Partition, On: faults.Broker, Lasts: 2 * minute, Delays: []string{"consumer-progress", "comes-back"}},
+		Stall:    &faults.Stall{After: []faults.Kind{faults.Partition}, On: faults.Broker, Lasts: 2 * minute, Delays: []string{faults.DelaysDeliveries, faults.DelaysStarts}},
 		concerns: catchesUpLate,
 	}, {
 		Bug: "nats-unreadable-key", Reason: "The key file of a block can always be read, because NATS otherwise replaces it and loses the block.",
@@ -144,6 +144,10 @@ func rabbitMQTriggers() []Trigger {
 	}, {
 		Bug: "rabbitmq-15725", Reason: "No queue is declared among the faults, because a kill at that moment leaves RabbitMQ with an unusable queue.",
 		Faults: "topics/create", Needs: []string{"kill"},
+	}, {
+		Bug: "rabbitmq-dead-leader", Reason: "The deadline for acknowledgements does not run while an episode keeps a node down, because RabbitMQ 3.10 can reject a new channel's messages until the former leader is back.",
+		Stall:    &faults.Stall{After: []faults.Kind{faults.Kill, faults.Stop, faults.PowerLoss}, On: faults.Broker, Delays: []string{faults.DelaysAcks}},
+		concerns: func(t Target) bool { return isCluster(t) && (t.Version == "" || t.isBefore("4.0")) },
 	}, {
 		Bug: "rabbitmq-directories", Reason: "No power loss undoes changes of directories, because RabbitMQ does not sync them, and then loses confirmed messages.",
 		Parts: []string{"posix", "untorn", "total"},
@@ -233,7 +237,7 @@ func beanstalkdTriggers() []Trigger {
 		Parts: []string{"failing-writes"}, Faults: "disk-full disk-write-short file-error", Trials: "file-error|disk-write-short|disk-full write binlog.*",
 	}, {
 		Bug: "beanstalkd-silent-consumer", Reason: "The deadline for deliveries does not run while an episode pauses a consumer, because beanstalkd then keeps its jobs reserved beyond their time to run.",
-		Stall: &faults.Stall{After: faults.Pause, On: faults.Consumer, Delays: []string{"consumer-progress"}},
+		Stall: &faults.Stall{After: []faults.Kind{faults.Pause}, On: faults.Consumer, Delays: []string{faults.DelaysDeliveries}},
 	}, {
 		Bug: "beanstalkd-477", Reason: "No sync fails, because beanstalkd ignores that.",
 		Parts: []string{"failing-syncs"}, Faults: "fsync-error", Trials: "fsync-error",

@@ -52,6 +52,7 @@ var Pestle = Rings{
 	{Path: "pestle/faults"},
 	{Path: "pestle/hazards"},
 	{Path: "pestle/history"},
+	{Path: "pestle/history/failover"},
 	{Path: "pestle/history/queue"},
 	{Path: "pestle/internal/appnote"},
 	{Path: "pestle/internal/filepoint"},

@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"pestle/history"
 	"pestle/history/stream"
 	"pestle/systems/adapter"
 	"pestle/systems/target"
@@ -39,6 +40,9 @@ var notStored = []jetstream.ErrorCode{
 	10097, // the header exceeds the maximum size
 	10109, // the stream is sealed
 }
+
+// idInProcess is the API error for a message ID that the leader has proposed to Raft, and not stored yet.
+const idInProcess jetstream.ErrorCode = 10158
 
 func (s System) open(config workload.ClientConfig, report func(workload.Event)) (workload.Client, error) {
 	if config.Channel != "" {
@@ -132,6 +136,8 @@ func outcome(err error) error {
 		errors.Is(err, nats.ErrReconnectBufExceeded), // there was no connection
 		answered && slices.Contains(notStored, answer.ErrorCode):
 		return adapter.Refused(err)
+	case answered && answer.ErrorCode == idInProcess:
+		return adapter.Because(history.CauseIDInUse, err)
 	}
 	return err
 }

@@ -50,6 +50,7 @@ func (System) Leave(ctx context.Context, n systems.Node, topic, channel string) 
 // channelConfig is consumerConfig for a channel of the workload.
 func (s System) channelConfig(channel string, lease time.Duration) jetstream.ConsumerConfig {
 	config := consumerConfig(channel, lease)
+	config.Replicas = s.consumerReplicas()
 	if s.ExistingTopic != "" {
 		config.DeliverPolicy = jetstream.DeliverNewPolicy
 	}

@@ -70,7 +70,15 @@ func (s System) Promises() systems.Promises {
 	if s.Size() > 1 { // a new leader does not mark messages that the old leader sent as redeliveries
 		promises.Order = checker.OrderUndisturbed
 	}
+	promises.ReplicatesCounts = s.replicatesDeliveries()
 	return promises
+}
+
+// replicatesDeliveries reports whether a channel's leader delivers only once a majority has stored that.
+// A consumer with flow control does not wait for it.
+func (s System) replicatesDeliveries() bool {
+	isRecent := s.Target.Version == "" && !s.Existing() || s.Target.Version != "" && !systems.Before(s.Target.Version, "2.11")
+	return isRecent && s.Size() >= 3 && s.plainStream("").Replicas >= 3 && s.consumerReplicas() == 0 && !s.pushes()
 }
 
 // resolvedVersion returns the version of the server that a run starts: the one that the

@@ -49,7 +49,10 @@ func (s System) Wanted() target.Properties {
 	}
 	list = s.ByPrecedence(list)
 	canBeAsync := list.Value(storage) == "file" && list.Value(replicaCount) == "1"
-	return list.Only(func(p target.Property) bool { return p.Name != persistMode || canBeAsync })
+	canHaveFewerCopies := list.Value(retention) == "limits" && list.Value(replicaCount) != "1"
+	return list.Only(func(p target.Property) bool {
+		return (p.Name != persistMode || canBeAsync) && (p.Name != target.ConsumerCopies || canHaveFewerCopies)
+	})
 }
 
 // ObserveTopics implements systems.Imitator. A server has no defaults for a new stream.
@@ -67,12 +70,12 @@ func (s System) ObserveTopics(ctx context.Context, n systems.Node, _ string) (se
 		return target.Observed{Unseen: "the account may not list the streams"}, nil
 	}
 	for i := range min(len(seen.Topics), mostExamined) {
-		seen.Topics[i].Uncopied = append(seen.Topics[i].Uncopied, deliveryLimits(ctx, n, seen.Topics[i].Topics[0])...)
+		examineConsumers(&seen.Topics[i], listConsumers(ctx, n, seen.Topics[i].Topics[0]))
 	}
 	return seen, err
 }
 
-// mostExamined is the number of streams whose consumers are asked for their limits.
+// mostExamined is the number of streams whose consumers are asked for their limits and replicas.
 const mostExamined = 20
 
 // listStreams returns the configuration of target.existing_topic, or else of every stream.
@@ -131,22 +134,43 @@ func limitsOf(c jetstream.StreamConfig) (list target.Properties) {
 	return list
 }
 
-// deliveryLimits returns the limits of a stream's consumers, as far as they can be read.
-func deliveryLimits(ctx context.Context, n systems.Node, stream string) (list target.Properties) {
+// listConsumers returns a stream's consumers, as far as they can be read.
+func listConsumers(ctx context.Context, n systems.Node, stream string) []jetstream.ConsumerInfo {
 	var answer struct{ Consumers []jetstream.ConsumerInfo }
-	_ = withJetStream(ctx, n, func(ctx context.Context, js jetstream.JetStream) error { // they are only listed
+	_ = withJetStream(ctx, n, func(ctx context.Context, js jetstream.JetStream) error { // an account may lack the permission
 		return call(ctx, js, "CONSUMER.LIST."+stream, nil, &answer)
 	})
-	for _, c := range answer.Consumers {
-		if p := ofStream(stream, "max_deliver", strconv.Itoa(c.Config.MaxDeliver)); c.Config.MaxDeliver > 0 && !slices.Contains(list, p) {
-			list = append(list, p)
+	return answer.Consumers
+}
+
+// examineConsumers gives a stream the limits of its consumers, and the replicas of the durable one that has
+// the fewest, if that has fewer than the stream.
+func examineConsumers(kind *target.TopicKind, consumers []jetstream.ConsumerInfo) {
+	stream := kind.Topics[0]
+	replicas, _ := strconv.Atoi(kind.Properties.Value(replicaCount)) // propertiesOf wrote it
+	var fewest target.Properties
+	for _, c := range consumers {
+		limit := ofStream(stream, "max_deliver", strconv.Itoa(c.Config.MaxDeliver))
+		if c.Config.MaxDeliver > 0 && !slices.Contains(kind.Uncopied, limit) {
+			kind.Uncopied = append(kind.Uncopied, limit)
+		}
+		if c.Config.Durable != "" && c.Config.Replicas > 0 && c.Config.Replicas < replicas {
+			replicas = c.Config.Replicas
+			fewest = target.Properties{ofStream("consumer "+c.Config.Durable+" of "+stream, target.ConsumerCopies, strconv.Itoa(replicas))}
 		}
 	}
-	return list
+	kind.Properties = append(kind.Properties, fewest...)
+}
+
+// consumerReplicas returns the number of replicas that a channel takes from the owner's consumers, or 0 for as
+// many as its stream has.
+func (s System) consumerReplicas() int {
+	replicas, _ := strconv.Atoi(s.Wanted().Value(target.ConsumerCopies))
+	return replicas
 }
 
 // ReadSettings implements systems.SettingsReader.
-func (System) ReadSettings(ctx context.Context, n systems.Node, topic, _ string) (list target.Properties, err error) {
+func (s System) ReadSettings(ctx context.Context, n systems.Node, topic, _ string) (list target.Properties, err error) {
 	err = withJetStream(ctx, n, func(ctx context.Context, js jetstream.JetStream) error {
 		stream, err := js.Stream(ctx, topic)
 		if err == nil {
@@ -158,6 +182,9 @@ func (System) ReadSettings(ctx context.Context, n systems.Node, topic, _ string)
 		list, err = systems.Unread("the account may not read it", storage, replicaCount, retention), nil
 	} else if err != nil {
 		list = systems.Unread(err.Error(), storage, replicaCount, retention)
+	}
+	if copies, has := s.Wanted().Find(target.ConsumerCopies); has { // the channels may not exist yet
+		list = append(list, copies)
 	}
 	interval, intervalErr := readSyncInterval(ctx, n)
 	return append(list, interval...), errors.Join(err, intervalErr)

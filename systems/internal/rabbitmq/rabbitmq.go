@@ -89,6 +89,7 @@ func (s *System) Promises() systems.Promises {
 		p.Not[checker.AttemptsTruthful] = "a classic queue reports only whether a message was delivered before, not how often"
 	} else if s.Size() > 1 {
 		p.Not[checker.AttemptsTruthful] = "a quorum queue also counts deliveries to consumers whose node has failed"
+		p.ReplicatesCounts = !s.forwards() && s.Size() >= 3 && s.Replicas() >= 3
 		p.RevivesConsumers = true // rabbit_fifo marks a returning node's consumers as up before it checks them
 	}
 	if s.forwards() {
