@@ -64,6 +64,12 @@ func (s *Shared) WithFreshOffsets(times []int64) []*Group {
 	return groups
 }
 
+// IsRestoreJump reports whether a partition that continues at an offset in place of the expected one has
+// skipped as far as it does after a restore. That is billions of offsets, unless few are left.
+func IsRestoreJump(expected, offset uint64) bool {
+	return offset > expected && offset-expected >= (MaxOffset-expected)/marginShare
+}
+
 // skipUsed is called before a partition stores messages. It returns the number of offsets that the
 // partition has skipped, which count as finished in every channel.
 func (g *Group) skipUsed(p *Partition) uint64 {

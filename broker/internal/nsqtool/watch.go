@@ -35,7 +35,9 @@ func (r *consumption) show(sub *subscription, m *Message) error {
 		return nil
 	}
 	r.shown[from] = this
-	if seen && this.offset > last.offset+1 && !r.warned {
+	expected := last.offset + 1
+	hasMissed := seen && this.offset > expected && !state.IsRestoreJump(expected, this.offset)
+	if hasMissed && !r.warned {
 		r.warned = true
 		r.Log.Warn("some messages are not shown, because they left the topic before they were read, or belong to one channel", "topic", sub.topic,
 			"advice", "to receive every message of the topic, give a --channel of your own")

@@ -29,7 +29,9 @@ func TestAWatchShowsEachMessageOnce(t *testing.T) {
 		{"another partition", 1, 2, 5, 10, true, false},
 		{"another cluster", 3, 1, 5, 10, true, false},
 		{"a cluster that was created anew", 1, 1, 0, 20, true, false},
-		{"after a gap", 1, 1, 2, 20, true, true},
+		{"after the shortest jump of a restore", 1, 1, 1 + (state.MaxOffset-1)/4096, 20, true, false},
+		{"after a later restore", 1, 1, 1 << 40, 20, true, false},
+		{"after a gap", 1, 1, 1<<40 + 1_000_000_000, 20, true, true},
 	} {
 		sub := &subscription{Conn: &nsqconn.Conn{Server: nsq.Negotiated{ClusterTag: c.cluster}}}
 		err := r.show(sub, &Message{Notice: nsq.Notice{ID: nsq.ID(c.partition*state.MaxOffset + c.offset), Timestamp: c.time, Body: []byte(c.name)}})
