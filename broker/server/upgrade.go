@@ -21,6 +21,7 @@ func describeReleases(c *ClusterStatus, st *step.Stats) {
 		for i := range c.Members {
 			if m := &c.Members[i]; m.ID == r.Node {
 				m.Version, m.SupportedLevel, m.PreparedLevel = r.Version, int(r.Supported), int(r.Prepared)
+				m.Tag = r.Tag
 				a := r.Advertised
 				m.TCPAddress, m.HTTPAddress, m.HTTPSAddress, m.Serving = addressAt(a, a.TCPPort), addressAt(a, a.HTTPPort), addressAt(a, a.HTTPSPort), r.Serving
 			}

@@ -4,6 +4,7 @@ package step
 // levels are 0 if the reporting node has heard nothing since it started.
 type Release struct {
 	Node      uint64
+	Tag       uint32 // Differs between nodes with one ID in different clusters; 0 if the node has not been met.
 	Version   string // The node's Config.Release. It is empty until the node has announced it.
 	Supported uint8  // Highest feature level that the node supports.
 	Prepared  uint8  // Lowest feature level that a release must support to open the node's data directory.

@@ -1669,6 +1669,7 @@ components:
         address: {type: string}
         learner: {type: boolean, description: "the node replicates the log but cannot vote yet"}
         pending_messages: {type: integer, format: int64, description: "upper bound on the messages that it still has to copy for its current snapshots"}
+        tag: {type: integer, format: int64, description: "a random number that lasts as long as the member's data; missing until the queried node has met it"}
         version: {type: string, description: "empty until the node has announced it"}
         supported_level: {type: integer, format: int64, description: "highest feature level of the member's release"}
         prepared_level: {type: integer, format: int64, description: "feature level that a release needs to open the member's data"}

@@ -59,6 +59,8 @@ type MemberStatus struct {
 
 	Pending uint64 `json:"pending_messages,omitempty"` // upper bound on the messages that it still has to copy for its current snapshots
 
+	Tag uint32 `json:"tag,omitempty"` // a random number that lasts as long as the member's data; missing until the queried node has met it
+
 	// The remaining fields are what the queried node last heard from the member. They are
 	// zero if it has heard nothing since it started.
 	Version        string `json:"version"`         // empty until the node has announced it
@@ -127,8 +129,34 @@ func FindGroup(groups []GroupStatus, number uint32) GroupStatus {
 	return GroupStatus{}
 }
 
-// SameCluster reports whether two statuses have a member in common.
+// SameCluster reports whether two statuses have a member in common. Clusters in separate networks can
+// have equal addresses, so the members' tags must not contradict it.
 func (c ClusterStatus) SameCluster(other ClusterStatus) bool {
+	return c.sharesAddress(other) && !c.hasOtherTags(other)
+}
+
+// hasOtherTags reports whether both statuses have the tags of some members, and none of those is equal.
+// A quarantined node may have lost its data, and its tag with it.
+func (c ClusterStatus) hasOtherTags(other ClusterStatus) bool {
+	if c.Quarantine != "" || other.Quarantine != "" {
+		return false
+	}
+	compared := false
+	for _, a := range c.Members {
+		for _, b := range other.Members {
+			if a.ID != b.ID || a.Tag == 0 || b.Tag == 0 {
+				continue
+			}
+			if a.Tag == b.Tag {
+				return false
+			}
+			compared = true
+		}
+	}
+	return compared
+}
+
+func (c ClusterStatus) sharesAddress(other ClusterStatus) bool {
 	return slices.ContainsFunc(c.Members, func(a MemberStatus) bool {
 		return slices.ContainsFunc(other.Members, func(b MemberStatus) bool {
 			if a.HTTPAddress != "" && b.HTTPAddress != "" {

@@ -131,6 +131,7 @@ func (v *visit) findBrokers() (*fleet, error) {
 		}
 		failures = append(failures, fmt.Errorf("%s: %w", cmp.Or(a.address, "this node"), a.err))
 	}
+	v.separateClusters(f)
 	if len(f.clusters) > 0 || len(failures) == 0 {
 		return f, nil
 	}
@@ -138,6 +139,40 @@ func (v *visit) findBrokers() (*fleet, error) {
 		return nil, failures[at]
 	}
 	return nil, fmt.Errorf("no broker answers: %s", failures[0].Error())
+}
+
+// separateClusters gives distinct keys to the nodes of different clusters that advertise one address. A node
+// keeps that address only if its own cluster answers there, so that no request reaches the wrong one.
+func (v *visit) separateClusters(f *fleet) {
+	type member struct {
+		*node
+		of *cluster
+	}
+	uses := map[string]int{}
+	for _, n := range f.nodes() {
+		uses[n.key]++
+	}
+	var ambiguous []member
+	for _, c := range f.clusters {
+		for _, n := range c.nodes {
+			if c.status != nil && uses[n.key] > 1 {
+				ambiguous = append(ambiguous, member{n, c})
+			}
+		}
+	}
+	answersThere := inParallel(ambiguous, func(m member) bool {
+		if m.answered || !m.located {
+			return m.answered
+		}
+		a := v.probe(m.address)
+		return a.err == nil && a.status != nil && a.status.SameCluster(*m.of.status)
+	})
+	for i, m := range ambiguous {
+		m.key, m.located = m.address, answersThere[i]
+		if !m.located {
+			m.key = fmt.Sprintf("node-%d@%s", m.member.ID, m.of.entry.address)
+		}
+	}
 }
 
 // replaceSeed lets the other nodes of its cluster stand in for a seed that has not answered. If none

@@ -119,6 +119,9 @@ func (v *visit) timeoutFor(n *node) time.Duration {
 }
 
 func (v *visit) fetchStats(n *node, query brokerapi.StatsQuery) (*brokerapi.Stats, error) {
+	if !n.located && n.member.HTTPAddress != "" {
+		return nil, fmt.Errorf("it does not answer at %s, which another cluster advertises too; give pestle admin an address of this node", n.member.HTTPAddress)
+	}
 	if !n.located {
 		return nil, errors.New("it has not announced its HTTP address")
 	}

@@ -122,6 +122,19 @@ func (p *Peers) InstanceOf(node uint64) uint64 {
 	return 0
 }
 
+// TagOf returns a checksum of a node's instance number, which tells it from the nodes with the same ID and
+// addresses in other clusters. It returns 0 if this node has not met that one.
+func (p *Peers) TagOf(node uint64) uint32 {
+	instance := p.Identity.Known[node].instance
+	if node == p.Config.Node {
+		instance = p.Identity.Instance
+	}
+	if instance == 0 {
+		return 0
+	}
+	return max(1, journal.Sum(binary.LittleEndian.AppendUint64(nil, instance)))
+}
+
 // FirstInstance returns the instance number of the member with the lowest ID among this node and the
 // members that it has met. No node of another cluster returns the same.
 func (p *Peers) FirstInstance() uint64 {

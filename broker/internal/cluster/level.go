@@ -243,10 +243,10 @@ func (p *Peers) ReleaseOf(node uint64) step.Release {
 		r.serving = r.serving && p.Identity.Born && p.Quarantine == ""
 	}
 	if !heard {
-		return step.Release{Node: node}
+		return step.Release{Node: node, Tag: p.TagOf(node)}
 	}
 	return step.Release{
-		Node: node, Version: r.version, Reachable: p.Reachable(node),
+		Node: node, Tag: p.TagOf(node), Version: r.version, Reachable: p.Reachable(node),
 		Supported: r.Supported, Prepared: max(r.Prepared, state.Level1),
 		Advertised: r.Advertised, Serving: r.serving && !r.warned && (node == p.Config.Node || p.Now.Mono-r.heardAt < listedTicks*p.Config.Tick),
 	}
