@@ -108,6 +108,10 @@ func settingsOf(t scenarios.Target) (list []string) {
 	if t.TLS {
 		values["tls"] = "on"
 	}
+	values["existing_topic"] = t.ExistingTopic
+	if t.Auth != nil { // each virtual host has its own policies
+		values["vhost"] = t.Auth.VHost
+	}
 	maps.Copy(values, t.StatedSettings())
 	for name, value := range values {
 		if value != "" {
@@ -121,9 +125,9 @@ func settingsOf(t scenarios.Target) (list []string) {
 func setupDigest(plan scenarios.Plan) string {
 	t := plan.Target
 	setup := []any{t.Flags, t.Image}
-	if t.Existing() {
+	if t.Image == "" { // otherwise Pestle lists the nodes, whose number a seed may draw
 		for _, node := range t.Running {
-			setup = append(setup, node.Address)
+			setup = append(setup, node.Service, node.Address)
 		}
 	}
 	for _, w := range workplacesOf(plan) {

@@ -43,6 +43,9 @@ func (s Source) subject(settings []string, label string, earlier *subject.Subjec
 	now.Plans = campaign.PlansDigest(plans)
 	scenario, _ := s.parse(settings) // it has plans, so it is valid
 	now.AddGaps(scenario.Gaps()...)
+	if level := scenario.Target.Level; level != 0 { // a plan also has a level that its seed has drawn for a fault
+		now.AddSettings(fmt.Sprint("level=", level))
+	}
 	if earlier != nil && !worlds.IsSimulated(s.World) {
 		now.AddUnverified(campaign.RefreshSubject(&now, plans[0], *earlier)...)
 	}

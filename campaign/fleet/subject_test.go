@@ -63,3 +63,11 @@ func TestARunMayChangeItsDataButNotTheCode(t *testing.T) {
 		}
 	}
 }
+
+func TestAnExplicitFeatureLevelIsAConfiguration(t *testing.T) {
+	s := Source{File: "orders.yaml", Text: "name: orders\ntarget: {kind: pestle}\nfaults: []\n", World: "sim"}
+	plain, second, third := s.subject(nil, "", nil), s.subject([]string{"target.level=2"}, "", nil), s.subject([]string{"target.level=3"}, "", nil)
+	if second.HasSettingsOf(*plain) || plain.HasSettingsOf(*second) || second.HasSettingsOf(*third) {
+		t.Errorf("the settings are %q, %q and %q", plain.Settings, second.Settings, third.Settings)
+	}
+}

@@ -12,12 +12,8 @@ import (
 
 // isEvidenceFor reports whether the runs of p tested the configuration of another scenario.
 func (p part) isEvidenceFor(o part) bool {
-	return p.ranProgramsOf(o) && p.tested().HasSettingsOf(o.tested())
-}
-
-// ranProgramsOf is like isEvidenceFor, but ignores the settings. A simulation runs no real program.
-func (p part) ranProgramsOf(o part) bool {
-	return worlds.IsSimulated(p.World) == worlds.IsSimulated(o.World) && p.tested().HasProgramsOf(o.tested())
+	isSameKindOfWorld := worlds.IsSimulated(p.World) == worlds.IsSimulated(o.World) // a simulation runs no real program
+	return isSameKindOfWorld && p.tested().HasProgramsOf(o.tested()) && p.tested().HasSettingsOf(o.tested())
 }
 
 // configuration is one way to set up a system, with the scenarios that are evidence for it.
@@ -46,7 +42,8 @@ func configurationsOf(of []part) (list []configuration) {
 func partsWithout(hazard string, of []part) []part {
 	lacking := filter(of, func(p part) bool {
 		_, applies := findHazard(p.evidence.Hazards, hazard)
-		together, _ := findHazard(sumHazards(p.hazardSources(of)), hazard)
+		sources := filter(of, func(o part) bool { return o.isEvidenceFor(p) })
+		together, _ := findHazard(sumHazards(sources), hazard)
 		return applies && !together.Tested
 	})
 	able := filter(lacking, func(p part) bool {
@@ -57,14 +54,6 @@ func partsWithout(hazard string, of []part) []part {
 		return able
 	}
 	return lacking
-}
-
-// hazardSources returns the scenarios whose hazards count for p. A sweep has settings that only make it short,
-// and cannot meet most hazards. So it leaves those to the other scenarios of its programs, which need them all.
-func (p part) hazardSources(of []part) []part {
-	return filter(of, func(o part) bool {
-		return o.isEvidenceFor(p) || p.Files != nil && o.Files == nil && o.ranProgramsOf(p)
-	})
 }
 
 func sumHazards(of []part) (sum []checker.Hazard) {

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"strings"
 	"testing"
 
 	"pestle/campaign/result"
@@ -81,11 +82,18 @@ func TestAHazardThatAWorldCannotProduceIsNotBorrowed(t *testing.T) {
 	expect(t, "not required", decided(t, targetWith("seeds: 1"), today, both...), 0, "not required: power-loss")
 }
 
-func TestASweepLeavesItsHazardsOnlyToTheSameProgram(t *testing.T) {
-	sweep := configured("sweep", 4, leaseUntested, withSettings("nodes=1"), func(s *result.Scenario) {
+func TestASweepLeavesItsHazardsOnlyToItsConfiguration(t *testing.T) {
+	sweep := configured("sweep", 4, leaseUntested, func(s *result.Scenario) {
 		s.Files = &result.FileSweep{Cells: []result.FileCell{{Trials: 4, Passed: 4}}}
 	})
 	policy := targetWith("seeds: 1")
 	expect(t, "real processes", decided(t, policy, today, sweep, configured("episodes", 4, leaseTested)), 0, "2 required hazards tested")
-	expect(t, "a simulation", decided(t, policy, today, sweep, configured("episodes", 4, leaseTested, simulated)), 3, "not tested for sweep")
+	if step := stepToTest(leaseUntested, []part{{in: &sweep, Scenario: &sweep.Scenarios[0]}}); !strings.HasSuffix(step, "the same target as sweep/scenario.yaml") {
+		t.Errorf("the next step is %q", step)
+	}
+	for name, change := range map[string]func(*result.Scenario){
+		"a simulation": simulated, "other flags": withSettings("flags=--sync", "nodes=3"), "another number of nodes": withSettings("nodes=1"),
+	} {
+		expect(t, name, decided(t, policy, today, sweep, configured("episodes", 4, leaseTested, change)), 3, "not tested for sweep")
+	}
 }

@@ -161,6 +161,8 @@ func stepToTest(h checker.Hazard, of []part) string {
 	switch {
 	case h.Limit != "" || len(of) == 0:
 		return "run a campaign in a world or with settings that allow the test"
+	case !slices.ContainsFunc(of, func(s part) bool { return s.Files == nil }): // the workload and phases of a sweep may not suit episodes
+		return "run a campaign of a scenario that has faults: hazards and the same target as " + format.QuotedPath(of[0].File)
 	case h.Needs == checker.NeedsFUSE:
 		return reports.HazardGap(h).Switch
 	case h.Needs == checker.NeedsSeeds:
