@@ -3,6 +3,8 @@ package fleet
 import (
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"pestle/campaign"
 	"pestle/campaign/result"
@@ -26,13 +28,46 @@ func (Local) Explain(dir string) (reports.Run, checker.Verdict, error) {
 	return saved.Run, saved.Verdict, err
 }
 
-// Present reads the file of a campaign's scenario again. It returns the file's hash, as in
-// Identity, and what it would test now, with the files that its runs used. Both are empty if this machine has no such scenario.
-func (Local) Present(s result.Scenario, settings []string) (hash string, now *subject.Subject) {
-	if info, err := os.Stat(s.File); err == nil && !info.Mode().IsRegular() {
-		return "", nil // a pipe cannot be read twice
+// Present finds a scenario of the campaign in dir, and reads it again. It returns the file, its hash, as in
+// Identity, and what it would test now, with the files that its runs used. All are empty if this machine has no
+// such scenario. It changes the working directory of the process until it returns.
+func (Local) Present(dir string, s result.Scenario, settings []string) (file, hash string, now *subject.Subject) {
+	isBuiltIn := slices.Contains(scenarios.Names(), s.File)
+	for _, p := range placesOf(dir, s.File) {
+		isThere := isRegular(p.file)
+		if isBuiltIn {
+			p.file, isThere = s.File, hasFilesOf(settings, p.dir)
+		}
+		if isThere {
+			hash, now = presentIn(p, s, settings)
+			return p.file, hash, now
+		}
 	}
-	file, text, err := scenarios.Read(s.File)
+	return "", "", nil
+}
+
+// hasFilesOf reports whether the files that overrides add to a scenario are found from a directory.
+func hasFilesOf(settings []string, dir string) bool {
+	return !slices.ContainsFunc(settings, func(setting string) bool {
+		key, path, _ := strings.Cut(setting, "=")
+		if !filepath.IsAbs(path) {
+			path = filepath.Join(dir, path)
+		}
+		return (key == "target.config" || key == "target.file") && !isRegular(path)
+	})
+}
+
+// isRegular reports whether a path names a file that can be read again, unlike a pipe.
+func isRegular(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// presentIn is Present for one place.
+func presentIn(p place, s result.Scenario, settings []string) (hash string, now *subject.Subject) {
+	leave := enter(p.dir)
+	defer leave()
+	file, text, err := scenarios.Read(p.file)
 	if err != nil {
 		return "", nil
 	}

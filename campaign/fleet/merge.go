@@ -34,7 +34,9 @@ func (p *Parts) CopyTo(out string) (err error) {
 			return fmt.Errorf("%s is one of the campaigns to merge: choose a different directory with --out", out)
 		}
 	}
-	l, had, err := openResults(out, p.id)
+	id := p.id
+	id.WorkDir = movedWorkDir(id.WorkDir, p.List[0].Dir, out)
+	l, had, err := openResults(out, id)
 	if err != nil {
 		return err
 	}

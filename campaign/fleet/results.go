@@ -49,6 +49,9 @@ func openResults(dir string, id stored.Identity) (*resultsFile, []result.Record,
 	if err != nil {
 		return nil, nil, fmt.Errorf("open the campaign's records: %w", err)
 	}
+	if id.WorkDir == (stored.WorkDir{}) { // a merge keeps that of its parts
+		id.WorkDir = currentWorkDir(dir)
+	}
 	l := &resultsFile{file: file, id: id}
 	records, err := l.load(dir, id)
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 type Machine interface {
 	// Environment describes the running build of Pestle.
 	Environment() reports.Environment
-	// Present returns the hash of a scenario's file, and what the scenario would test now. Both are
-	// empty if this machine has no such scenario.
-	Present(s result.Scenario, settings []string) (hash string, now *subject.Subject)
+	// Present returns the file of a scenario of the campaign in dir, its hash, and what the scenario
+	// would test now. All are empty if this machine has no such scenario.
+	Present(dir string, s result.Scenario, settings []string) (file, hash string, now *subject.Subject)
 	// UnrecordedFailures returns the runs in a campaign's directory that fail, although the campaign
 	// has no such result.
 	UnrecordedFailures(dir string) []result.Record

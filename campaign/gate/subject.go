@@ -25,9 +25,10 @@ const changedSubject = "changed-subject"
 
 // drift is how the files on the gate's machine differ from those that a scenario ran with.
 type drift struct {
-	edited            bool // the scenario's file differs
-	replanned         bool // it gives other plans or none, or the campaign has not recorded its plans
-	unchecked         bool // this machine cannot load the scenario
+	file              string // where the scenario is now
+	edited            bool   // the scenario's file differs
+	replanned         bool   // it gives other plans or none, or the campaign has not recorded its plans
+	unchecked         bool   // this machine cannot load the scenario
 	certain, possible subject.Changes
 	unknown           []string // parts that cannot be compared
 }
@@ -35,10 +36,14 @@ type drift struct {
 // driftOf compares a scenario of the campaign with the present files. The gate may run where
 // nothing is built or installed, so what is missing proves little, and what is installed nothing.
 func (c *Campaign) driftOf(s result.Scenario, local Machine) (d drift) {
-	hash, now := local.Present(s, c.Settings)
-	d.edited = differ(hash, c.origin.texts[s.Name])
-	d.unchecked = now == nil && !d.edited && s.RecordsSubject()
+	file, hash, now := local.Present(c.Dir, s, c.Settings)
+	d.file = file
 	canCompare := now != nil && s.RecordsSubject()
+	d.edited = differ(hash, c.origin.texts[s.Name])
+	if c.origin.texts[s.Name] == "" && canCompare { // results.ndjson is missing
+		d.edited = differ(now.Plans, s.Subject.Plans)
+	}
+	d.unchecked = now == nil && !d.edited && s.RecordsSubject()
 	if d.edited { // otherwise only the machine or the build of Pestle can have changed the plans
 		if canCompare {
 			d.certain = now.SettingsChangedSince(*s.Subject)
@@ -58,7 +63,7 @@ func (c *Campaign) driftOf(s result.Scenario, local Machine) (d drift) {
 		ownBroker := change.Name == subject.VersionChange && now.Version == local.Environment().Pestle
 		chosenRelease := change.Name == subject.VersionChange && d.edited
 		switch gone := change.Digest == ""; {
-		case ownBroker, change.Installed && !change.Modified(), isAbout(change, s.File):
+		case ownBroker, change.Installed && !change.Modified(), isAbout(change, file):
 		case change.Modified() && (chosenRelease || !change.Installed), gone && !d.edited && !change.Writable:
 			d.certain = append(d.certain, change)
 		default:
@@ -180,7 +185,7 @@ func (g *evaluator) checkDrift(t Target, s part) {
 	case len(d.certain) > 0:
 		g.blockUnlessAccepted(t, changedSubject, ruleSubject, item, s.in.afresh(), "The subject has changed since the campaign: "+d.certain.String()+".")
 	case d.replanned:
-		g.blockUnlessAccepted(t, changedSubject, ruleSubject, item, s.in.afresh(), "The scenario "+s.File+" has changed since the campaign.")
+		g.blockUnlessAccepted(t, changedSubject, ruleSubject, item, s.in.afresh(), "The scenario "+d.file+" has changed since the campaign.")
 	}
 }
 

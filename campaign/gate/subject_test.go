@@ -116,7 +116,7 @@ func TestAModuleThatChangedAfterTheCampaignBlocksTheGate(t *testing.T) {
 	write("orders.yaml", "name: orders\ntarget: {kind: nats}\napplication: {command: [sh, module.sh], effects: {command: ['true']}}\n")
 	write("module.sh", "old")
 	c := natsCampaign(1, nil)
-	_, c.Scenarios[0].Subject = fleet.Local{}.Present(c.Scenarios[0], nil)
+	_, _, c.Scenarios[0].Subject = fleet.Local{}.Present(c.Dir, c.Scenarios[0], nil)
 	for text, want := range map[string]int{"old": 0, "new": 3} {
 		write("module.sh", text)
 		c.drift = map[string]drift{"orders": c.driftOf(c.Scenarios[0], fleet.Local{})}
@@ -138,7 +138,7 @@ func TestAnEditedScenarioBlocksTheGateIfItsPlansDiffer(t *testing.T) {
 	write(original)
 	c := natsCampaign(1, nil)
 	c.origin = origin{texts: map[string]string{}}
-	c.origin.texts["orders"], c.Scenarios[0].Subject = fleet.Local{}.Present(c.Scenarios[0], nil)
+	_, c.origin.texts["orders"], c.Scenarios[0].Subject = fleet.Local{}.Present(c.Dir, c.Scenarios[0], nil)
 	want := func(code int, text string) {
 		t.Helper()
 		c.drift = map[string]drift{"orders": c.driftOf(c.Scenarios[0], fleet.Local{})}
@@ -157,6 +157,11 @@ func TestAnEditedScenarioBlocksTheGateIfItsPlansDiffer(t *testing.T) {
 	want(3, "the setting nodes changed")
 	write(strings.Replace(original, "98", "99", 1))
 	want(3, "from 2.11.98 to 2.11.99")
+	texts := c.origin.texts
+	c.origin.texts = nil // as without results.ndjson
+	write(strings.Replace(original, "for: 1s", "for: 2s", 1))
+	want(3, "orders.yaml has changed since the campaign")
+	c.origin.texts = texts
 	c.Scenarios[0].Subject.Plans = "" // as in release 0.10.0
 	write(original)
 	want(0, "checks passed")

@@ -29,6 +29,17 @@ type Identity struct {
 	Shard *result.Shard `json:"shard,omitempty"`
 	// Machine identifies the host on which the campaign was first started. No result depends on it.
 	Machine string `json:"machine,omitempty"`
+	// WorkDir is where the campaign was first started. It is not compared, and is zero in the records
+	// of release 0.10.0 and earlier.
+	WorkDir WorkDir `json:"work_dir,omitzero"`
+}
+
+// WorkDir is the working directory of a campaign, at which the relative paths of its command start.
+// Its paths have no symbolic links, and one that is not known is "".
+type WorkDir struct {
+	Absolute     string `json:"absolute,omitempty"`
+	FromCampaign string `json:"from_campaign,omitempty"` // relative to the campaign's directory
+	InCheckout   string `json:"in_checkout,omitempty"`   // relative to the top of its git checkout
 }
 
 // Scenario identifies one scenario of a campaign.

@@ -23,15 +23,23 @@ type project struct {
 // findProject returns the git checkout around dir. Without one, the project reaches up to the
 // working directory.
 func findProject(dir string) *project {
-	for top := dir; top != filepath.Dir(top); top = filepath.Dir(top) {
-		if exists(top, ".git") && !isShared(top) {
-			return &project{root: top, inGit: true}
-		}
+	if top := CheckoutOf(dir); top != "" {
+		return &project{root: top, inGit: true}
 	}
 	if here, err := os.Getwd(); err == nil && within(here, dir) && !isShared(here) {
 		dir = here
 	}
 	return &project{root: dir}
+}
+
+// CheckoutOf returns the top of the git checkout around an absolute path, or "".
+func CheckoutOf(dir string) string {
+	for top := dir; top != filepath.Dir(top); top = filepath.Dir(top) {
+		if exists(top, ".git") && !isShared(top) {
+			return top
+		}
+	}
+	return ""
 }
 
 // Include adds a path to a project that is not in git.
