@@ -50,5 +50,5 @@ func noBacklog(kind faults.Kind, reason string) gap.Gap {
 
 // survivorsOf returns the number of messages that were seen again after a broker's crash of a kind.
 func (o *outages) survivorsOf(kind string) int64 {
-	return o.survivors[slices.Index(crashKinds(), faults.Kind(kind))]
+	return o.survivors[slices.Index(crashKinds, faults.Kind(kind))]
 }

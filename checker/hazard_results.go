@@ -24,7 +24,7 @@ type HazardScope struct {
 
 // Applies reports whether a hazard concerns a run that has had so many brokers.
 func (s HazardScope) Applies(h hazards.Hazard, brokers int) bool {
-	lacksCluster := h.Needs.Cluster && max(brokers, s.Nodes) <= 1
+	lacksCluster := h.Needs.SeveralBrokers() && max(brokers, s.Nodes) <= 1
 	lacksProject := h.Needs.Project && !s.Project
 	return !s.None && !lacksCluster && !lacksProject && !slices.Contains(s.Inapplicable, h.Name)
 }

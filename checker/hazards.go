@@ -24,7 +24,7 @@ type hazardLog struct {
 
 	// The observers' functions for the frequent events.
 	sent  []func(producer string, size int)
-	acked []func()
+	acked []func(size int)
 }
 
 func (h *hazardLog) start(r *run, replicas *replicaBacklog) {
@@ -71,9 +71,17 @@ func (h *hazardLog) note(e *history.Event) {
 	case history.NoteLeads, history.NoteLeader:
 		change, isChange := h.leaders.led(runnote.Read[runnote.Leads](e).Group, h.run.brokers.of(e.Target))
 		if isChange {
-			change.Requested = h.replicas.moving != nil
 			tell(h, change, func(o *hazards.Observer) func(hazards.Replacement) { return o.Replaced })
 		}
+	case history.NoteLeaderAsked, history.NoteLeaderSettled, history.NoteReplicasAsked:
+		h.leaders.asked(e)
+	case history.NoteReplicaRead:
+		if e.Text == "" {
+			tell(h, h.run.brokers.of(e.Target), func(o *hazards.Observer) func(int) { return o.ReplicaRead })
+		}
+	case history.NoteReceived:
+		received := hazards.Received{Broker: h.run.brokers.of(e.Target), Bytes: int64(e.Size)}
+		tell(h, received, func(o *hazards.Observer) func(hazards.Received) { return o.Struck })
 	case history.NoteMetMessages:
 		for _, f := range h.run.faults.byRef[e.Ref] {
 			h.failedCall(f)
@@ -134,10 +142,17 @@ func (h *hazardLog) attempted(p *producer, size int) {
 	}
 }
 
-func (h *hazardLog) acknowledged() {
+// retried handles a further send of a message.
+func (h *hazardLog) retried(m *message) {
+	if m.unknown > 0 && m.acked == 0 {
+		tell(h, m.firstAttempt(), func(o *hazards.Observer) func(int64) { return o.Resent })
+	}
+}
+
+func (h *hazardLog) acknowledged(size int) {
 	h.leaders.ackedAt = h.run.now
 	for _, acked := range h.acked {
-		acked()
+		acked(size)
 	}
 }
 

@@ -272,7 +272,7 @@ func TestARunThatCouldMissALossTestsNoHazard(t *testing.T) {
 
 func TestOneNodeHasNoHazardsOfACluster(t *testing.T) {
 	for _, h := range hazardVerdict(t, hazardConfig(1), deliveredAtOnce).Hazards {
-		if hazards.Find(h.Name).Needs.Cluster {
+		if hazards.Find(h.Name).Needs.SeveralBrokers() {
 			t.Errorf("one node lists %s", h.Name)
 		}
 	}
@@ -341,7 +341,7 @@ func TestGeneratedHazardsPage(t *testing.T) {
 	page := "\n| hazard | it is tested if | it finds |\n|---|---|---|\n"
 	for _, h := range hazards.All() {
 		name := "`" + h.Name + "`"
-		if h.Needs.Cluster {
+		if h.Needs.SeveralBrokers() {
 			name += " (clusters)"
 		}
 		page += "| " + name + " | " + sentence(t, h.Means) + " | " + sentence(t, h.Finds) + " |\n"

@@ -40,12 +40,21 @@ type outages struct {
 	run       *run
 	list      []*outage // Sorted by the time when they began.
 	instances map[string]instance
-	survivors [3]int64 // Number of messages that are evidence, for each of crashKinds.
+	survivors [8]int64 // Number of messages that are evidence, for each of crashKinds; see message.survived.
 }
 
 // crashKinds lists the kinds of fault that must meet a backlog if a plan has them.
-func crashKinds() []faults.Kind {
-	return []faults.Kind{faults.Kill, faults.OutOfMemory, faults.PowerLoss}
+//
+//det:table never written
+var crashKinds = kindsThatCrash()
+
+func kindsThatCrash() (kinds []faults.Kind) {
+	for _, spec := range faults.Kinds() {
+		if spec.Crashes() {
+			kinds = append(kinds, spec.Kind)
+		}
+	}
+	return kinds
 }
 
 // sightedRestart is the kind of an outage that only NoteInstance shows.
@@ -80,7 +89,7 @@ func (o *outages) acceptEarlyDeliveries(x *outage) {
 		return
 	}
 	x.Proven = true
-	if i := slices.Index(crashKinds(), x.kind); i >= 0 {
+	if i := slices.Index(crashKinds, x.kind); i >= 0 {
 		o.survivors[i] += x.earlyDeliveries
 	}
 }
@@ -156,7 +165,7 @@ func (o *outages) seenAgain(ackedAt int64, counted *uint8, cameThrough func(*out
 			continue
 		}
 		x.Proven = true
-		if i := slices.Index(crashKinds(), x.kind); i >= 0 && *counted&(1<<i) == 0 {
+		if i := slices.Index(crashKinds, x.kind); i >= 0 && *counted&(1<<i) == 0 {
 			*counted |= 1 << i
 			o.survivors[i]++
 		}

@@ -27,7 +27,7 @@ type replicaBacklog struct {
 	excused findings
 
 	whole        []wholeReplica
-	reported     map[[2]string]bool // The replica and message ID of each of lacks.
+	reported     map[[2]string]bool // The replica and message ID of each of lacks and diverged.
 	diverged     []Violation        // The finished messages that one of whole lacks.
 	missesFaults bool               // The replicas keep every message, but had none from before the end of the faults.
 
@@ -43,20 +43,13 @@ type lack struct {
 	*message
 	broker, replica, channel string
 	at                       int64
+	elsewhere                map[string]bool // The messages that some replica had in that read.
 }
 
 // note handles the notes of a read.
 func (b *replicaBacklog) note(r *run, e *history.Event) error {
 	if e.What == history.NoteReplicasAsked {
-		if b.topic != nil {
-			return errors.New("the replicas are read only once")
-		}
-		b.topic, b.askedAt = r.topicNamed(e.Topic), e.T
-		b.found, b.anyHas, b.reported = map[string]bool{}, map[string]bool{}, map[[2]string]bool{}
-		if e.Text == history.MovesLeaders {
-			b.moving = r.onBrokers.of(anyBroker).open(disruptiveCall, e.T)
-		}
-		return nil
+		return b.begin(r, e)
 	}
 	if b.topic == nil || b.complete {
 		return errors.New("no read of the replicas is in progress")
@@ -73,6 +66,24 @@ func (b *replicaBacklog) note(r *run, e *history.Event) error {
 		b.compare(r)
 		b.complete = true
 		b.why = cmp.Or(strings.Clone(e.Text), b.why)
+	}
+	return nil
+}
+
+// begin starts a read. Only the violations of the earlier ones remain.
+func (b *replicaBacklog) begin(r *run, e *history.Event) error {
+	if b.topic != nil && !b.complete {
+		return errors.New("a read of the replicas is already in progress")
+	}
+	if b.topic == nil {
+		b.reported = map[[2]string]bool{}
+	}
+	*b = replicaBacklog{
+		topic: r.topicNamed(e.Topic), askedAt: e.T, found: map[string]bool{}, anyHas: map[string]bool{},
+		lacks: b.lacks, excused: b.excused, reported: b.reported, diverged: b.diverged,
+	}
+	if e.Text == history.MovesLeaders {
+		b.moving = r.onBrokers.of(anyBroker).open(disruptiveCall, e.T)
 	}
 	return nil
 }
@@ -95,14 +106,14 @@ func (b *replicaBacklog) checkReplica(r *run, e *history.Event) {
 			continue
 		}
 		switch {
-		case b.found[m.String()]:
+		case b.found[m.String()], b.reported[[2]string{replica, m.String()}]:
 			b.owing = withName(b.owing, broker)
 		case r.mayHaveExpired(m.topic, m.firstAttempt(), e.T):
 			b.excused.excuse(retentionLimit)
 		case b.excuseDamage(damage, replica):
 		default:
 			b.owing = withName(b.owing, broker)
-			b.lacks = append(b.lacks, lack{m, broker, replica, channel, e.T})
+			b.lacks = append(b.lacks, lack{m, broker, replica, channel, e.T, b.anyHas})
 			b.reported[[2]string{replica, m.String()}] = true
 		}
 	}
@@ -157,7 +168,7 @@ func (b *replicaBacklog) addViolations(r *run, found *findings) {
 		return
 	}
 	for _, l := range b.lacks {
-		if !b.anyHas[l.String()] && (l.isWaiting || l.topic.read) {
+		if !l.elsewhere[l.String()] && (l.isWaiting || l.topic.read) {
 			continue
 		}
 		found.add(Violation{ID: l.String(), Channel: l.channel, T: l.at, Code: CauseMissingOnReplica, Detail: fmt.Sprintf(
@@ -169,7 +180,7 @@ func (b *replicaBacklog) addViolations(r *run, found *findings) {
 	}
 }
 
-// describe returns the state of the read, for the hazard that it tests.
+// describe returns the state of the latest read, for the hazard that it tests.
 func (b *replicaBacklog) describe() hazards.ReplicaRead {
 	return hazards.ReplicaRead{
 		Begun: b.topic != nil, Complete: b.complete, Failure: b.why,

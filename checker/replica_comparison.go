@@ -79,6 +79,7 @@ func (b *replicaBacklog) checkCopy(r *run, x wholeReplica, id string, sent int64
 	case b.excuseDamage(x.damage, x.name):
 		return false
 	default:
+		b.reported[[2]string{x.name, id}] = true
 		b.diverged = append(b.diverged, Violation{ID: strings.Clone(id), T: x.at, Code: CauseMissingOnReplica, Detail: fmt.Sprintf(
 			"%s, sent at %s and acked, was missing on %s at %s, although another replica had it and the system considered both up to date",
 			id, r.at(sent), x.name, r.at(x.at))})

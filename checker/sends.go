@@ -36,6 +36,7 @@ func (c *Checker) attempt(e *history.Event) error {
 			m.size, m.sum = e.Size, e.Sum
 		}
 		c.run.recordResend(e)
+		c.hazards.retried(m)
 		c.claims.retried++
 		c.guarantee.retries++
 	}
@@ -162,7 +163,7 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 func (c *Checker) acked(m *message, t *try) {
 	m.acked++
 	m.ackedLast = c.run.now
-	c.hazards.acknowledged()
+	c.hazards.acknowledged(m.size)
 	if !c.chaos {
 		c.acksBeforeChaos++
 	}

@@ -2,6 +2,10 @@ package faults
 
 import "pestle/internal/worlds"
 
+// MetersRepair reports whether the fault limits only the links between its target and the other brokers.
+// The host then reports how many bytes the target has received.
+func (f Fault) MetersRepair() bool { return f.Kind == Clog && f.Among == Broker && f.OnBroker() }
+
 // clog describes the fault that limits the bandwidth between the target and its peers. Each
 // direction has its own limit and queue.
 func clog() Spec {

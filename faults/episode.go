@@ -38,10 +38,22 @@ const (
 	Survived  Evidence = "survived"   // the other brokers serve every client, or have failed to within Count ns
 	Elapsed   Evidence = "elapsed"    // the condition's whole time has passed
 	Idle      Evidence = "idle"       // the producers have sent nothing for the condition's whole time
+	Steps     Evidence = "steps"      // Count steps that follow the fault's own are in force, or none is left
+)
+
+// The evidence of an episode in which one broker becomes stale, and needs a repair.
+const (
+	Outrun    Evidence = "outrun"    // Count more long messages have been acknowledged
+	Repairing Evidence = "repairing" // the stale broker has received Count percent of the bytes that it missed
+	CaughtUp  Evidence = "caught-up" // it is ready, and the system does not report it as behind
+	Repaired  Evidence = "repaired"  // the replicas have been compared, and it leads if it is meant to
 )
 
 func kindsOfEvidence() []Evidence {
-	return []Evidence{Empty, Publishing, Waiting, Held, Delayed, Large, Sends, Acks, Replaced, Struck, Healed, Restarted, Started, TakenOver, Long, Answered, Served, Survived, Elapsed, Idle}
+	return []Evidence{
+		Empty, Publishing, Waiting, Held, Delayed, Large, Sends, Acks, Replaced, Struck, Healed, Restarted, Started, TakenOver, Long, Answered, Served,
+		Survived, Elapsed, Idle, Steps, Outrun, Repairing, CaughtUp, Repaired,
+	}
 }
 
 // Condition is a wait for evidence.
@@ -92,11 +104,12 @@ func (f Fault) checkEpisode() error {
 }
 
 // fixRoles resolves the roles in the later faults of an episode as they are now, so that "leader" is
-// the same broker in all its steps.
+// the same broker in all its steps. Source and Third follow the leadership instead.
 func (s *Scheduler) fixRoles(episode int) {
 	for i := range s.items {
 		it := &s.items[i]
-		if it.fault.Episode != episode || it.state > armed {
+		followsLeader := it.fault.Target == Source || it.fault.Target == Third
+		if it.fault.Episode != episode || it.state > armed || followsLeader {
 			continue
 		}
 		if f, found := Resolve(it.fault, s.cluster); found {

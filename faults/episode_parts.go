@@ -17,6 +17,46 @@ const (
 	CutFrames           = "cut-frames"
 )
 
+// The impairments of a repair. Each names the broker that falls behind the others, and then returns.
+const (
+	StaleLeader         = "stale-leader"
+	StaleFollower       = "stale-follower"
+	StaleChannelLeader  = "stale-channel-leader"
+	StaleMetadataLeader = "stale-metadata-leader"
+)
+
+// StaleBrokers lists the impairments of a repair.
+func StaleBrokers() []string {
+	return []string{StaleLeader, StaleFollower, StaleChannelLeader, StaleMetadataLeader}
+}
+
+// The ways in which a broker becomes stale. One that is cut off keeps running at first, and so may
+// take writes that it cannot replicate.
+const (
+	CutOff          = "cut-off"
+	CutOffAndKilled = "cut-off-and-killed"
+	CutOffAndPaused = "cut-off-and-paused"
+	Killed          = "killed"
+	Stopped         = "stopped"
+	Paused          = "paused"
+)
+
+// Absences lists those ways.
+func Absences() []string {
+	return []string{CutOff, CutOffAndKilled, CutOffAndPaused, Killed, Stopped, Paused}
+}
+
+// BeginsWithCut reports whether a broker is cut off first in one of those ways.
+func BeginsWithCut(absence string) bool {
+	return absence == CutOff || absence == CutOffAndKilled || absence == CutOffAndPaused
+}
+
+// The ways in which a stale broker leads after its repair.
+const (
+	Leads     = "leads"      // on request if the system allows that, and otherwise as with IsElected
+	IsElected = "is-elected" // the leader is cut off while no other broker is as recent
+)
+
 // None is the main fault of an episode whose brokers keep running.
 const None Kind = "none"
 
@@ -29,6 +69,9 @@ const (
 	RestartInside = "restart-inside" // the victims restart while they are still impaired
 	JustAfter     = "after"
 	InRecovery    = "in-recovery" // a second fault meets the recovery from the first
+
+	InRepair     = "in-repair"      // a stale broker is catching up over a thin link
+	InSlowRepair = "in-slow-repair" // it is catching up with a slow disk
 )
 
 // The victims of the main fault. An episode of a single broker names none.
@@ -40,6 +83,7 @@ const (
 	VictimAll      = "all"
 	VictimEach     = "each" // all brokers, one at a time
 	VictimConsumer = "consumer"
+	VictimStale    = "stale" // the broker that is being repaired
 )
 
 // LargeBacklog is the number of unfinished messages from which a backlog is large.

@@ -118,7 +118,7 @@ type Fault struct {
 	BytesPerSecond int64 `json:"bytes_per_second,omitempty"` // bandwidth limit in each direction
 
 	Shape Shape    `json:"shape,omitempty"` // topology of a network partition
-	Among Role     `json:"among,omitempty"` // restricts a partition to traffic within this role; "" means all processes
+	Among Role     `json:"among,omitempty"` // restricts a partition or a clog to traffic within this role; "" means all processes
 	Side  []string `json:"side,omitempty"`  // processes or Raft roles on one side of a partition; see Shape
 	Peer  string   `json:"peer,omitempty"`  // process or Raft role at the other end of the link; "" means all peers, if the kind allows
 

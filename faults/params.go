@@ -110,7 +110,7 @@ func (s Spec) checkPeer(f Fault) error {
 
 func (s Spec) checkShape(f Fault) error {
 	if s.Kind != Partition {
-		if f.Shape != "" || len(f.Side) > 0 || f.Among != "" {
+		if f.Shape != "" || len(f.Side) > 0 || f.Among != "" && !f.MetersRepair() {
 			return fmt.Errorf("the keys \"shape\", \"side\" and \"among\" apply only to a %s fault", Partition)
 		}
 		return nil

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"slices"
 
 	"pestle/internal/worlds"
@@ -91,7 +92,8 @@ func (f Fault) Hits(from, to string) bool {
 	if f.Kind == Partition {
 		return f.Severs(from, to)
 	}
-	if spec, _ := Find(f.Kind); spec.Among != "" && (roleOf(from) != spec.Among || roleOf(to) != spec.Among) {
+	among := cmp.Or(f.Among, f.Kind.Spec().Among)
+	if among != "" && (roleOf(from) != among || roleOf(to) != among) {
 		return false
 	}
 	touches := from != to && (from == f.Target || to == f.Target)

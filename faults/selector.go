@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +17,13 @@ const (
 
 // Caller is the selector for the broker whose file operation triggers a fault. Only plans have it.
 const Caller = "@caller"
+
+// The selectors of an episode with a repair. Only plans have them.
+const (
+	ChannelLeader = "channel-leader" // the broker that leads the consumers of the episode's channel, or else the Leader
+	Source        = "present-leader" // the Leader, or another broker if that is unknown or stale
+	Third         = "third-broker"   // a broker that is neither stale nor the Source
+)
 
 const metadataPrefix, bystanderPrefix = "metadata-", "@bystander-"
 
@@ -34,9 +42,13 @@ type selector struct {
 	metadata bool
 	caller   bool // the Caller takes the place of the leader
 	follower int  // which follower to select, starting at 1; 0 selects the leader
+	ofRepair bool // it is ChannelLeader, Source or Third
 }
 
 func parseSelector(word string) (selector, bool) {
+	if word == ChannelLeader || word == Source || word == Third {
+		return selector{ofRepair: true}, true
+	}
 	of, metadata := strings.CutPrefix(word, metadataPrefix)
 	if of == Leader || word == Caller {
 		return selector{metadata: metadata, caller: word == Caller}, true
@@ -101,7 +113,7 @@ func Apart(a, b string) bool {
 	case a == b:
 		return false
 	case selectsA && selectsB:
-		return x.metadata == y.metadata && x.caller == y.caller
+		return x.metadata == y.metadata && x.caller == y.caller && !x.ofRepair && !y.ofRepair
 	}
 	return !MayMeet(a, b)
 }
@@ -113,6 +125,25 @@ type Cluster struct {
 	Metadata string   // leader of the metadata group; "" if unknown
 	Brokers  []string // process names of the members, ordered by broker number
 	Caller   string   // broker that is held before a file operation; "" if there is none
+	Channel  string   // leader of the consumers of the current episode's channel; "" if unknown
+	Stale    string   // broker that the current episode has made stale; "" if there is none
+}
+
+// findInRepair resolves ChannelLeader, Source or Third.
+func (c Cluster) findInRepair(target string) (process string, ok bool) {
+	if target == ChannelLeader {
+		process = cmp.Or(c.Channel, c.Leader)
+		return process, slices.Contains(c.Brokers, process)
+	}
+	others := slices.DeleteFunc(slices.Clone(c.Brokers), func(b string) bool { return b == c.Stale })
+	if len(others) < 2 {
+		return "", false
+	}
+	source := max(0, slices.Index(others, c.Leader))
+	if target == Source {
+		return others[source], true
+	}
+	return others[(source+1)%len(others)], true
 }
 
 // find resolves a fault's target, which may be a role such as "leader", to a process name.
@@ -120,6 +151,9 @@ func (c Cluster) find(target string) (process string, ok bool) {
 	of, isSelector := parseSelector(target)
 	if !isSelector {
 		return target, true
+	}
+	if of.ofRepair {
+		return c.findInRepair(target)
 	}
 	lead := c.Leader
 	if of.metadata {

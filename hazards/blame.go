@@ -39,6 +39,10 @@ type Suspect struct {
 	Queue     faults.Evidence
 	MainFault faults.Kind
 	Victim    string
+
+	// These describe the episode's repair, if it has one.
+	Impairment, Absence string
+	LeadsAgain          bool
 }
 
 // Violation is the first violation of a property.

@@ -38,7 +38,7 @@ func delayedMessages() Hazard {
 
 func episodesOfDelayedMessages(s Space) []Episode {
 	delayed, kill := oneOf(faults.Delayed), oneOf(faults.Kill)
-	list := []Episode{{Rank: 5, Queues: delayed, MainFaults: kill, Victims: allBrokers()}}
+	list := []Episode{{Rank: 5, Queues: delayed, MainFaults: kill, Victims: allBrokers(), Restart: inKill}}
 	if s.Brokers <= 1 { // delays and leases end while it is down
 		list = append(list, Episode{Rank: 21, Seeds: EverySeed, Queues: delayed, MainFaults: kill, Recipe: Recipe{Outlasts: true}})
 	}

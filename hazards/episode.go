@@ -17,12 +17,34 @@ type Episode struct {
 	Moment     string
 	Victims    []string
 	Recipe
+	Repair *Repair // If it is set, the episode makes a broker stale, and has none of the parts above.
 
 	Seeds Seeds
+	// Restart names a restart of all brokers. A cluster has one episode for all that name the same, with the
+	// parts of each. None of them may hide the defect that another finds.
+	Restart SharedRestart
 	// Rank says when the seed draws the episode's parts, which depend on those drawn before. Episodes without
 	// a rank come last. It is not the order in which they run.
 	Rank int
 }
+
+// Repair holds what a hazard needs of an episode that makes a broker stale. An empty list allows every value.
+type Repair struct {
+	Stale    []string // The impairments.
+	Absences []string
+	IsStruck bool // It has a main fault.
+	Leads    bool // The stale broker leads afterwards.
+}
+
+// SharedRestart is the name of a restart of all brokers, or 0 for an episode that shares none.
+type SharedRestart int
+
+// Values of a SharedRestart.
+const (
+	inKill SharedRestart = iota + 1
+	inStop
+	inBlackout
+)
 
 // Recipe says how an episode must be carried out. The seed draws the other details.
 type Recipe struct {
@@ -40,7 +62,8 @@ type Recipe struct {
 // Seeds says which seeds have an episode.
 type Seeds int
 
-// Values of Seeds. Only "faults: hazards" has the episodes of the last three.
+// Values of Seeds. Only "faults: hazards" has the episodes of the last three. The seeds of a cluster take
+// turns with them instead.
 const (
 	Always    Seeds = iota // also beside a list of faults
 	EverySeed              // every seed of "faults: hazards"
@@ -51,7 +74,9 @@ const (
 // Space holds the facts about a plan that decide which episodes a hazard needs.
 type Space struct {
 	Brokers          int
-	SeesLeader       bool          // A fault can name the leader of a cluster.
+	SeesLeader       bool // A fault can name the leader of a cluster.
+	Repairs          bool // An episode can make the leader stale.
+	ReadsReplicas    bool
 	MainFaults       []faults.Kind // Those that the world can inject, and the system promises to survive.
 	Restart          faults.Kind   // A kill, or a stop if the system loses messages in any kill.
 	ReliesOnReplicas bool          // Only one broker at a time may lose power.

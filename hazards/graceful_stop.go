@@ -12,7 +12,7 @@ func gracefulStop() Hazard {
 		Needs:      Needs{Limit: disclaimedAs(FragileStop), Restarts: oneOf(faults.Stop)},
 		Disclaimer: FragileStop,
 		Episodes: func(Space) []Episode {
-			return []Episode{{Rank: 4, Queues: oneOf(faults.Held), MainFaults: oneOf(faults.Stop), Victims: allBrokers()}}
+			return []Episode{{Rank: 4, Queues: oneOf(faults.Held), MainFaults: oneOf(faults.Stop), Victims: allBrokers(), Restart: inStop}}
 		},
 		// A new container is the likelier cause of a loss than the stop before it.
 		Blame: Blame{Fault: func(f Struck) bool { return f.Spec.Graceful && !f.Spec.NewContainer }},

@@ -20,7 +20,7 @@ func largeBacklog() Hazard {
 			},
 		},
 		Episodes: func(Space) []Episode {
-			return []Episode{{Rank: 9, Queues: oneOf(faults.Large), MainFaults: oneOf(faults.Kill, faults.Stop), Victims: allBrokers()}}
+			return []Episode{{Rank: 9, Queues: oneOf(faults.Large), MainFaults: oneOf(faults.Kill, faults.Stop), Victims: allBrokers(), Restart: inStop}}
 		},
 		Blame:   Blame{Suspect: func(s Suspect) bool { return s.Hits == faults.Broker && s.Queue == faults.Large }},
 		Observe: observeLargeBacklogs,

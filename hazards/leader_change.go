@@ -11,8 +11,7 @@ func leaderChange() Hazard {
 		Example: "{kind: kill, target: leader, for: 15s, when: last}",
 
 		Needs: Needs{
-			Cluster:  true,
-			Applies:  replicates,
+			Replicas: true,
 			Limit:    func(s Setup) string { return because("Pestle cannot see the leader", s.NoLeader) },
 			Restarts: oneOf(faults.Kill, faults.Stop),
 		},
@@ -33,7 +32,7 @@ func observeLeaderChanges(run Run) Observer {
 			changes++
 		}
 	}
-	acked := func() { hasServed, served = true, changes }
+	acked := func(int) { hasServed, served = true, changes }
 	evidence := func(End) Evidence { return Evidence{Count: served} }
 	return Observer{Replaced: replaced, Acked: acked, Evidence: evidence}
 }

@@ -25,6 +25,9 @@ var all = []Hazard{
 	largeBacklog(),
 	readError(),
 	redeploy(),
+	divergedLog(),
+	catchUp(),
+	leaderReturn(),
 }
 
 // All returns the hazards, in the order in which results list them.

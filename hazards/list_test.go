@@ -60,6 +60,7 @@ func TestStaticNoSourceOutsideNamesAHazard(t *testing.T) {
 		"leader-change": {"checker/excuse_causes.go"},
 		"replica-read":  {"history/replicas.go", "systems/target/capability.go"},
 		"redelivery":    {"broker/step/point.go", "faults/points.go", "run/generator/aim.go"},
+		"catch-up":      {"history/admin.go"},
 		"redeploy":      {"faults/fault.go"},
 		"power-loss":    {"*"},
 		"partition":     {"*"},

@@ -8,8 +8,9 @@ import (
 
 // Needs says what a hazard needs of a target and a world.
 type Needs struct {
-	Cluster bool // It applies only to several brokers.
-	Project bool // It applies only to the brokers of the user's Compose files.
+	Cluster  bool // It applies only to several brokers.
+	Replicas bool // It applies only to several brokers that work together.
+	Project  bool // It applies only to the brokers of the user's Compose files.
 	// Applies reports whether the target can have the hazard at all. It is nil if every target can.
 	Applies func(Setup) bool
 
@@ -28,6 +29,9 @@ type Needs struct {
 	Switch func(Setup, faults.Kind) string
 }
 
+// SeveralBrokers reports whether the hazard applies only to a cluster.
+func (n Needs) SeveralBrokers() bool { return n.Cluster || n.Replicas }
+
 // Setup holds the facts about a plan's target, clients and world that decide whether it can test a hazard.
 // A field named after something missing holds a sentence or a clause with the reason, or "" if nothing is.
 type Setup struct {
@@ -43,6 +47,7 @@ type Setup struct {
 	NoBlackout string // a sentence: the system relies on its replicas in place of syncs
 
 	NoFailover    string // a sentence: the cluster need not serve while one broker is down
+	NoMajority    string // a sentence: that holds even for Pestle's own clients
 	NoCuts        string // a clause: Pestle cannot cut the links between the brokers
 	NoLeader      string // a clause: Pestle cannot see the leader
 	NoForgetting  string // a clause: the consumers cannot ignore a message
@@ -90,6 +95,3 @@ func because(statement, clause string) string {
 	}
 	return statement + ": " + clause + "."
 }
-
-// replicates is a Needs.Applies for the hazards of brokers that work together.
-func replicates(s Setup) bool { return !s.Independent }

@@ -14,7 +14,7 @@ func nodeCrash() Hazard {
 		Episodes: func(s Space) []Episode {
 			kill, waiting := oneOf(faults.Kill), oneOf(faults.Waiting)
 			return []Episode{
-				{Rank: 3, Queues: oneOf(faults.Held), MainFaults: kill, Victims: allBrokers()},
+				{Rank: 3, Queues: oneOf(faults.Held), MainFaults: kill, Victims: allBrokers(), Restart: inKill},
 				{Rank: 17, Seeds: EverySeed, Queues: waiting, MainFaults: kill, Moment: faults.InRecovery, Victims: allBrokers(), Recipe: Recipe{AtWriting: true}},
 				// An idle broker may put off a write until the next request.
 				{Seeds: OddSeeds, Queues: waiting, MainFaults: oneOf(s.Restart), Victims: allBrokers(), Recipe: Recipe{Idles: true}},

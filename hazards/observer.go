@@ -41,6 +41,7 @@ type Promises struct {
 	Recovery    int64 // The bound on a recovery; 0 if there is none.
 	Available   bool  // It serves while a minority of its brokers is down.
 	Independent bool  // Its brokers do not replicate, so a crash meets only the messages of that broker.
+	Retries     bool  // Its producers may send a message again.
 }
 
 // Observer finds the evidence of one hazard in one run. Each function but Evidence may be nil.
@@ -55,8 +56,12 @@ type Observer struct {
 	Ready     func(broker int)
 	Replaced  func(Replacement)
 
+	Struck      func(Received)   // A fault has taken effect while the links of a broker were limited.
+	ReplicaRead func(broker int) // A replica on that broker has been read whole, and was up to date.
+
 	Sent        func(producer string, size int)
-	Acked       func()
+	Resent      func(firstSent int64) // A message is sent again, because an earlier send got no answer.
+	Acked       func(size int)
 	Redelivered func(Hold)  // A message has come again, although its consumer had not answered.
 	Released    func(Delay) // A message that a broker had to keep back has been delivered.
 
@@ -84,9 +89,16 @@ type Fault struct {
 
 // Replacement is a change of the leader of a group.
 type Replacement struct {
-	Former    int  // The broker that led.
+	Former    int // The broker that led.
+	New       int
 	Requested bool // The harness may have asked for the change.
 	Restarts  int  // The number of brokers that have been down since the former was last known to lead.
+}
+
+// Received is what the other brokers have sent to a broker since its links were limited.
+type Received struct {
+	Broker int
+	Bytes  int64
 }
 
 // Hold is a delivery that its consumer has not answered, and what has happened since.

@@ -14,10 +14,9 @@ func partition() Hazard {
 		Example: "{kind: partition, target: leader, shape: isolate, for: 15s, when: last}, with one producer for each broker",
 
 		Needs: Needs{
-			Cluster: true,
-			Applies: replicates,
-			Limit:   func(s Setup) string { return because("Pestle cannot cut the brokers off from each other", s.NoCuts) },
-			Faults:  oneOf(faults.Partition),
+			Replicas: true,
+			Limit:    func(s Setup) string { return because("Pestle cannot cut the brokers off from each other", s.NoCuts) },
+			Faults:   oneOf(faults.Partition),
 		},
 		Episodes: episodesOfPartition,
 		Blame:    Blame{Fault: func(f Struck) bool { return f.Spec.Kind == faults.Partition }},
@@ -33,11 +32,15 @@ func partition() Hazard {
 func episodesOfPartition(s Space) (list []Episode) {
 	sending := oneOf(faults.Publishing, faults.Waiting, faults.Held)
 	isolation := Episode{Rank: 1, Queues: sending, Impairment: faults.Partitioned, MainFaults: oneOf(s.Restart), Moment: faults.During, Victims: oneBroker()}
-	if s.SeesLeader {
-		return []Episode{isolation, {
-			Rank: 1, Seeds: EverySeed, Queues: sending, Impairment: faults.Partitioned, MainFaults: oneOf(faults.Kill, faults.Stop, faults.Pause),
-			Moment: faults.JustAfter, Recipe: Recipe{Outlasts: true},
-		}}
+	long := Episode{
+		Rank: 1, Seeds: EverySeed, Queues: sending, Impairment: faults.Partitioned, MainFaults: oneOf(faults.Kill, faults.Stop, faults.Pause),
+		Moment: faults.JustAfter, Victims: oneOf(faults.VictimLeader, faults.VictimFollower), Recipe: Recipe{Outlasts: true},
+	}
+	switch {
+	case s.Repairs: // the episode of diverged-log cuts the leader off, and the others write past it
+		return []Episode{long}
+	case s.SeesLeader:
+		return []Episode{isolation, long}
 	}
 	for broker := 1; broker <= s.Brokers; broker++ { // the leader is known to have been cut off only once every broker has been
 		isolation.Recipe = Recipe{Outlasts: true, Broker: broker}
@@ -49,7 +52,7 @@ func episodesOfPartition(s Space) (list []Episode) {
 // partitions tracks the brokers that are cut off.
 type partitions struct {
 	run       Run
-	cuts      []*Fault // The active faults that sever a link between two brokers.
+	cuts      cuts
 	brokers   byBroker[isolation]
 	ofLeaders int64 // The number of finished isolations of a leader that are evidence.
 }
@@ -64,16 +67,14 @@ type isolation struct {
 }
 
 func (p *partitions) faultBegan(f *Fault) {
-	if f.Spec.Severs && f.Peer != "" {
-		p.cuts = append(p.cuts, f)
+	if p.cuts.add(f) {
 		p.brokers.of(max(f.Broker, f.OtherEnd))
 		p.update()
 	}
 }
 
 func (p *partitions) faultEnded(f *Fault) {
-	if slices.Contains(p.cuts, f) {
-		p.cuts = slices.DeleteFunc(p.cuts, func(cut *Fault) bool { return cut == f })
+	if p.cuts.remove(f) {
 		p.update()
 	}
 }
@@ -94,7 +95,7 @@ func (p *partitions) replaced(change Replacement) {
 // update begins and ends the isolations after a change of the cuts.
 func (p *partitions) update() {
 	for broker := 1; broker < len(p.brokers); broker++ {
-		x, isIsolated := &p.brokers[broker], p.isIsolated(broker)
+		x, isIsolated := &p.brokers[broker], p.cuts.isolate(broker, p.run.Brokers())
 		switch {
 		case isIsolated && x.since == 0:
 			x.since, x.leads = p.run.Now(), slices.Contains(p.run.Leaders(), broker)
@@ -107,21 +108,6 @@ func (p *partitions) update() {
 			*x = isolation{tested: x.tested || isEvidence}
 		}
 	}
-}
-
-// isIsolated reports whether a broker and the brokers that it can reach are no majority.
-func (p *partitions) isIsolated(broker int) bool {
-	var lost []int
-	for _, cut := range p.cuts {
-		if cut.Broker == broker {
-			lost = append(lost, cut.OtherEnd)
-		} else if cut.OtherEnd == broker {
-			lost = append(lost, cut.Broker)
-		}
-	}
-	slices.Sort(lost)
-	size := p.run.Brokers()
-	return 2*(size-len(slices.Compact(lost))) <= size
 }
 
 // evidence counts the isolations of a leader. If the history names none, every broker must have had one.

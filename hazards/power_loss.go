@@ -32,7 +32,7 @@ func episodesOfPowerLoss(s Space) []Episode {
 	if s.ReliesOnReplicas {
 		victims = oneBroker()
 	}
-	list := []Episode{{Rank: 6, Queues: anyBacklog(), MainFaults: oneOf(faults.PowerLoss), Victims: victims, Recipe: Recipe{Model: faults.ModelTotal}}}
+	list := []Episode{{Rank: 6, Queues: anyBacklog(), MainFaults: oneOf(faults.PowerLoss), Victims: victims, Restart: inBlackout, Recipe: Recipe{Model: faults.ModelTotal}}}
 	if s.Blackouts { // a broker may not sync what it writes in its shutdown
 		list = append(list, Episode{
 			Rank: 20, Seeds: EverySeed, Queues: anyBacklog(), MainFaults: oneOf(faults.Stop), Moment: faults.InRecovery, Victims: allBrokers(),

@@ -25,7 +25,7 @@ func readError() Hazard {
 }
 
 func episodesOfReadError(s Space) []Episode {
-	list := []Episode{{Rank: 10, Queues: oneOf(faults.Waiting)}}
+	list := []Episode{{Rank: 10, Queues: oneOf(faults.Waiting), Restart: inKill}}
 	if s.RestartsQuickly { // a slower system leaves this to the further episodes
 		list = append(list, Episode{Rank: 23, Seeds: EverySeed, Queues: anyBacklog(), Recipe: Recipe{SomeReads: true}})
 	}

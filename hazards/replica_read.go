@@ -17,9 +17,8 @@ func replicaRead() Hazard {
 		Hint:    "The run has not tested whether every replica stores the backlog. Use " + asks + ".",
 
 		Needs: Needs{
-			Cluster: true,
-			Applies: replicates,
-			Limit:   func(s Setup) string { return because("The backlog cannot be read on each replica", s.NoReplicaRead) },
+			Replicas: true,
+			Limit:    func(s Setup) string { return because("The backlog cannot be read on each replica", s.NoReplicaRead) },
 			Switch: func(s Setup, _ faults.Kind) string {
 				if !s.AimsAtHazards || s.ReadsReplicas {
 					return ""

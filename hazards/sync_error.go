@@ -30,7 +30,7 @@ func syncError() Hazard {
 func episodesOfSyncError(Space) []Episode {
 	list := []Episode{
 		// While no sync succeeds, whatever is acknowledged before its sync is certain to be lost.
-		{Rank: 11, Queues: anyBacklog(), Moment: faults.During},
+		{Rank: 11, Queues: anyBacklog(), Moment: faults.During, Restart: inBlackout},
 		// A broker may trust a later sync.
 		{Rank: 19, Seeds: EverySeed, Queues: oneOf(faults.Waiting), Moment: faults.JustAfter},
 	}

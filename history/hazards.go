@@ -13,6 +13,13 @@ const (
 	// NoteLeader says that a status poll showed the broker Target as the leader of the workload's
 	// topic, and that the previous such note named another broker.
 	NoteLeader = "leader"
+	// NoteLeaderAsked says that the harness begins to ask the system to make the broker Target the leader.
+	NoteLeaderAsked = "leader-asked"
+	// NoteLeaderSettled says that it asks no longer.
+	NoteLeaderSettled = "leader-settled"
+	// NoteReceived says that another fault has just taken effect, when the broker Target had received Size
+	// bytes from the other brokers under the fault Ref.
+	NoteReceived = "received"
 	// NoteMetMessages says that the fault Ref, which took effect with the text OnOtherFiles, has now failed
 	// a call of the broker Target on a file that holds messages.
 	NoteMetMessages = "met-messages"

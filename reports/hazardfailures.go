@@ -116,6 +116,9 @@ func (f *brokerFailure) provesFailureOf(h checker.Hazard) bool {
 func (f *brokerFailure) hazardsOf(s Suspect) (names []string) {
 	episode, _ := f.episode(s.Episode)
 	suspect := hazards.Suspect{Spec: s.Kind.Spec(), Hits: faults.Broker, Queue: episode.Queue, MainFault: episode.Blow, Victim: episode.Victim}
+	if episode.Repairs() {
+		suspect.Impairment, suspect.Absence, suspect.LeadsAgain = episode.Impairment, episode.Details.Error, episode.Details.Again != ""
+	}
 	main := f.fault(s.Fault)
 	if !main.hitsBroker() {
 		suspect.Hits, _ = faults.RoleOf(main.links[0][0])

@@ -130,7 +130,8 @@ func (m *Machine) beginDrain() {
 func (m *Machine) pollStatus() {
 	if !m.polling {
 		m.polling, m.nextPoll = true, m.now+surveyEvery
-		m.do(Effect{Kind: Look, Replicas: m.operation != nil && m.operation.catchingUp})
+		needsLag := m.operation != nil && m.operation.catchingUp || m.episodes.current.repair.asksForLag
+		m.do(Effect{Kind: Look, Replicas: needsLag})
 	}
 }
 
@@ -138,6 +139,7 @@ func (m *Machine) pollStatus() {
 func (m *Machine) handleStatus(s history.Survey) {
 	m.polling, m.survey = false, &s
 	m.episodes.leader = s.Leader
+	m.episodes.current.repair.noteStatus(s)
 	if m.operation != nil {
 		m.operation.polls++
 	}

@@ -46,6 +46,8 @@ type episode struct {
 	scenarios.Episode
 	number     int
 	began      int64
+	steps      int        // the number of its steps that have begun
+	inForce    int        // the number of those whose faults have been injected, or given up
 	lastStep   []*action  // the faults of the latest step
 	blows      []*action  // the faults that have ended or paused a broker, or killed a consumer for good
 	impairedAt int64      // when its first fault on a broker took effect, or 0
@@ -57,8 +59,10 @@ type episode struct {
 
 	acksBefore, bytesBefore int64 // the ledger's counts when it began
 	floods                  bool  // the history says that the producers flood the brokers
+	probes                  bool  // the producers have been told that no majority is left
 	settling                settling
 	failover                failoverWait
+	repair                  repair
 }
 
 func newEpisodes(plan scenarios.Plan) episodes {
@@ -105,6 +109,7 @@ func (m *Machine) advanceEpisode() {
 		m.madeProgress()
 		if len(s.faults) > 0 {
 			m.episodes.current.lastStep = nil
+			m.episodes.current.steps++
 			m.aimAtHolder(s)
 			return // its faults start before the next step is looked at
 		}
@@ -142,10 +147,11 @@ func (m *Machine) mayPass(s episodeStep) bool {
 	if !m.lastStepIsInForce(s) {
 		return false
 	}
+	e.current.inForce = e.current.steps
 	if len(s.faults) > 0 {
 		return m.mayStart(s)
 	}
-	if !m.closeEpisode() {
+	if !m.finishRepair() || !m.closeEpisode() {
 		return false
 	}
 	m.endEpisode()
@@ -157,10 +163,11 @@ func (m *Machine) mayStart(s episodeStep) bool {
 	if !m.meetsAll(s.faults[0].Await, &m.episodes.wait, nil) {
 		return false
 	}
-	if e := &m.episodes.current; e.Blow == faults.None && e.lastStep == nil { // a link's effect is reported late
+	if e := &m.episodes.current; e.Blow == faults.None && e.lastStep == nil && !e.Repairs() { // a link's effect is reported late
 		e.met = m.messagesIn(e.Queue, m.now)
 	}
-	if s.faults[0].IfUnserved && m.serves() {
+	beginsElection := slices.ContainsFunc(s.faults[0].Await, func(c faults.Condition) bool { return c.For == faults.CaughtUp })
+	if s.faults[0].IfUnserved && m.serves() || beginsElection && m.staleBrokerLeads() {
 		m.scheduler.DropEpisode(s.episode, faults.ReasonNotNeeded)
 	}
 	return true
@@ -218,6 +225,10 @@ func (e *episodes) injected(a *action) {
 		return
 	}
 	e.current.lastStep = append(e.current.lastStep, a)
+	a.step = e.current.steps
+	if e.current.Repairs() {
+		e.current.repair.noteInjection(a, e.messages.Bytes())
+	}
 	if a.isBlow() {
 		e.current.blows = append(e.current.blows, a)
 	}
@@ -241,6 +252,11 @@ func (m *Machine) episodeFaultTookEffect(a *action, at int64) {
 	e.disturbedAt = m.now
 	strikesConsumer := e.Victim == faults.VictimConsumer && a.on.Role == faults.Consumer
 	switch {
+	case e.Repairs():
+		isMainFault := e.repair.isUnderWay && a.fault.Kind == e.Blow || e.Blow == faults.None && a.fault.MetersRepair()
+		if e.struckAt == 0 && isMainFault {
+			e.struckAt, e.met = cmp.Or(at, m.now), m.messagesIn(e.Queue, m.now)
+		}
 	case e.Blow == faults.None: // its last fault meets the producers
 		e.struckAt = cmp.Or(at, m.now)
 	case e.struckAt == 0 && (a.isBlow() || strikesConsumer):
@@ -250,6 +266,23 @@ func (m *Machine) episodeFaultTookEffect(a *action, at int64) {
 	if e.FreezesConsumer() {
 		m.beginTakeOver(a.on)
 	}
+	if !e.probes && m.holdsMajorityDown() {
+		e.probes = true
+		m.tellAll(faults.Producer, Effect{Kind: Probe})
+	}
+}
+
+// holdsMajorityDown reports whether faults have ended so many brokers of a cluster that no publish can succeed.
+// The messages that the producers would abandon meanwhile test nothing, and slow the recovery down.
+func (m *Machine) holdsMajorityDown() bool {
+	down := 0
+	for _, a := range m.actions {
+		if a.on.Role == faults.Broker && a.spec.Ends {
+			down++
+		}
+	}
+	size := m.plan.Target.Size()
+	return size > 1 && 2*down > size
 }
 
 // episodeFaultEnded records the end of a fault that took effect. The return of a consumer disturbs no delivery.

@@ -5,6 +5,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/workload"
 )
 
 // This file decides whether the conditions of an episode's faults hold.
@@ -28,6 +29,7 @@ type wait struct {
 	begun       bool  // the wait for the next one has begun
 	since       int64 // when it began, on the clock of Machine.activeTime
 	sends, acks int64 // the ledger's counts at that time
+	bytes       int64
 }
 
 // meetsAll reports whether each condition in turn has held or timed out. ending is the fault that ends
@@ -36,13 +38,20 @@ func (m *Machine) meetsAll(conditions []faults.Condition, w *wait, ending *actio
 	for w.done < len(conditions) {
 		c := conditions[w.done]
 		if !w.begun {
-			*w = wait{done: w.done, begun: true, since: m.activeTime(), sends: m.episodes.messages.Sends(), acks: m.episodes.messages.Acks()}
+			ledger := m.episodes.messages
+			*w = wait{done: w.done, begun: true, since: m.activeTime(), sends: ledger.Sends(), acks: ledger.Acks(), bytes: ledger.Bytes()}
 			m.prepare(c)
 		}
-		if !m.holds(c, w, ending) && !m.timedOut(w.since, c.Within) {
+		since := w.since
+		if c.For == faults.CaughtUp {
+			since = m.afterStalls(since)
+		}
+		if !m.holds(c, w, ending) && !m.timedOut(since, c.Within) {
 			return false
 		}
-		if isLast := w.done+1 == len(conditions); c.For == faults.Large && isLast { // a stop could overtake the next flood
+		isLast := w.done+1 == len(conditions)
+		endsFlood := c.For == faults.Large && isLast // a stop could overtake the next flood
+		if endsFlood || c.For == faults.Outrun {
 			m.tellForEpisode(m.clients(faults.Producer), Effect{Kind: Flood})
 		}
 		*w = wait{done: w.done + 1}
@@ -84,6 +93,10 @@ func (m *Machine) prepare(c faults.Condition) {
 		m.tellForEpisode(producers, Effect{Kind: RushLong, Count: longMessages})
 	case faults.Survived:
 		m.beginFailover(c)
+	case faults.Outrun:
+		m.tellForEpisode(producers, Effect{Kind: RushLong, Count: int(c.Count)})
+	case faults.Repairing:
+		e.repair.isUnderWay = true
 	case faults.Answered:
 		m.tellForEpisode(m.clients(faults.Consumer), Effect{Kind: Release})
 	}
@@ -170,6 +183,16 @@ func (m *Machine) holds(c faults.Condition, w *wait, ending *action) bool {
 		return m.blowsHaveEnded() && (ending == nil || !m.hasBlowsLeft())
 	case faults.Started:
 		return m.hasStruck() && m.blowsHaveEnded() && !slices.ContainsFunc(e.blows, isStarting)
+	case faults.Steps:
+		return ending == nil || e.inForce >= ending.step+int(c.Count) || e.inForce == e.steps && !m.hasStepsLeft()
+	case faults.Outrun:
+		return ledger.Acks() >= w.acks+c.Count && ledger.Bytes() >= w.bytes+c.Count*workload.LongSize
+	case faults.Repairing:
+		return m.hasReceived(c.Count)
+	case faults.CaughtUp:
+		return m.hasCaughtUp()
+	case faults.Repaired:
+		return e.repair.stage == repaired
 	case faults.TakenOver:
 		return ending == nil || ledger.Held(e.Channel, ending.on.Name) == 0
 	}
@@ -182,7 +205,9 @@ func (m *Machine) messagesIn(state faults.Evidence, dueAfter int64) (n int64) {
 	switch state {
 	case faults.Empty:
 		return ledger.Unfinished()
-	case faults.Waiting, faults.Large:
+	case faults.Large: // the consumers of the episode's channel may hold some of them
+		return ledger.Waiting(e.Channel, e.began) + m.messagesIn(faults.Held, dueAfter)
+	case faults.Waiting:
 		return ledger.Waiting(e.Channel, e.began)
 	case faults.Delayed:
 		return ledger.Delayed(dueAfter)
@@ -196,9 +221,7 @@ func (m *Machine) messagesIn(state faults.Evidence, dueAfter int64) (n int64) {
 
 // hasHealthyLeader reports whether the latest status poll has named a leader that is under no fault.
 func (m *Machine) hasHealthyLeader() bool {
-	if m.now >= m.nextPoll+replacementEvery {
-		m.pollStatus()
-	}
+	m.pollSoon()
 	leader := m.process(m.episodes.leader)
 	return leader != nil && !m.underFault(leader)
 }
@@ -220,6 +243,11 @@ func (m *Machine) hasBlowsLeft() bool {
 		}
 	}
 	return false
+}
+
+// hasStepsLeft reports whether the episode in progress has a step that has not begun.
+func (m *Machine) hasStepsLeft() bool {
+	return len(m.episodes.steps) > 0 && len(m.episodes.steps[0].faults) > 0
 }
 
 func (m *Machine) blowsHaveEnded() bool {

@@ -25,6 +25,8 @@ type action struct {
 	exitedBy End    // how the fault's target process exited
 	repeats  int    // number of times that a blow was injected again, because its target had exited by itself
 	until    wait   // progress through Fault.Until
+	step     int    // the number of its step in its episode, from 1
+	received int64  // see the event Received
 
 	metMessages bool // it has failed a call on a file that holds messages
 }
@@ -66,7 +68,10 @@ func (m *Machine) advanceFaults() {
 			m.pollStatus()
 			return // faults that target a role such as "leader" must wait for the status poll
 		}
-		m.scheduler.Lead(faults.Cluster{Leader: m.survey.Leader, Metadata: m.survey.Metadata, Brokers: m.members()})
+		m.scheduler.Lead(faults.Cluster{
+			Leader: m.survey.Leader, Metadata: m.survey.Metadata, Brokers: m.members(),
+			Channel: m.survey.Channels[m.plan.WatchedChannel()], Stale: m.episodes.current.repair.stale,
+		})
 	}
 	m.survey = nil
 	m.reportAvailability()
@@ -158,6 +163,7 @@ func (m *Machine) inject(f faults.Fault) {
 	}
 	p.hindered = p.hindered || f.FailsCall()
 	m.actions = append(m.actions, a)
+	m.postponeRetries(a)
 	m.episodes.injected(a)
 	a.withheld = a.spec.Graceful && m.mayMissStop(p)
 	if !a.withheld {
@@ -298,6 +304,8 @@ func (m *Machine) handleFaultEvent(ev *Event) {
 	switch ev.Kind {
 	case Touched:
 		m.recordEffect(a, ev)
+	case Received:
+		a.received = ev.Bytes
 	case Imposed:
 		a.began = m.now
 	case Lifted:
@@ -349,6 +357,9 @@ func (m *Machine) recordEffect(a *action, ev *Event) {
 		e.Effective = m.now - m.chaosBegan
 	}
 	m.recordFault(a, history.EdgeEffective, at, ev.At)
+	if len(a.affected) == 1 {
+		m.recordReceived(a)
+	}
 	m.episodeFaultTookEffect(a, ev.At)
 }
 

@@ -47,7 +47,8 @@ func (m *Machine) mayKeepBacklog() bool {
 	steps := m.episodes.steps
 	next := m.plan.Episodes[steps[0].episode-1]
 	needsEmptyQueue := func(s episodeStep) bool { return m.plan.Episodes[s.episode-1].Queue == faults.Empty }
-	return next.Blow != faults.None && next.Victim != faults.VictimConsumer && !slices.ContainsFunc(steps, needsEmptyQueue)
+	hitsBroker := next.Blow != faults.None || next.Repairs()
+	return hitsBroker && next.Victim != faults.VictimConsumer && !slices.ContainsFunc(steps, needsEmptyQueue)
 }
 
 func (k *keptBacklog) isLeaving() bool {

@@ -333,7 +333,9 @@ func (m *Machine) handleEvent(ev *Event) {
 		m.replicasRead(ev)
 	case Stood:
 		m.stalled += ev.For
-	case Touched, Imposed, Missed, Lifted:
+	case LeaderMoved:
+		m.episodes.current.repair.isMoving = false
+	case Touched, Imposed, Missed, Lifted, Received:
 		m.handleFaultEvent(ev)
 	}
 }

@@ -13,6 +13,8 @@ import (
 // consumers keep running and only hold back their answers. A restart would bring back the messages
 // that a broker has stranded, and so hide them from the drain.
 //
+// An episode with a repair has them read too; see repair.go.
+//
 // The read also covers the earlier messages, if the topic keeps them or unread.go adds a channel that does.
 
 const (
@@ -44,8 +46,11 @@ type replicaReading struct {
 	keptIn    string // unreadChannel or ""
 	announced bool   // the history says so
 
+	agreed map[string]bool // the messages that every replica had in the latest read
+
 	acksBefore int64
-	done       bool
+	asked      bool // a read has no answer yet
+	isLast     bool // it is the read after the faults
 }
 
 func newReplicaReading(c Config) replicaReading {
@@ -67,10 +72,38 @@ func (r *replicaReading) withUnread(channels []string) []string {
 	return append(channels, r.keptIn)
 }
 
-// lists reports whether the history lists a message that is on a replica.
-func (r *replicaReading) lists(replica Replica, id string) bool {
+// lists reports whether the history lists a message that is on a replica. Between the episodes, it leaves
+// out the finished messages on which the replicas agree as before.
+func (r *replicaReading) lists(replica Replica, id string, isOnAll bool) bool {
 	_, unfinished := r.finishedOn[id]
-	return unfinished || r.keeps && replica.Channel == r.keptIn
+	isNews := r.isLast || !isOnAll || !r.agreed[id]
+	return unfinished || r.keepsAll(replica) && isNews
+}
+
+func (r *replicaReading) keepsAll(replica Replica) bool {
+	return r.keeps && replica.Channel == r.keptIn
+}
+
+// onAll returns the messages that each keeping replica of their partition has.
+func (r *replicaReading) onAll(replicas []Replica) map[string]bool {
+	type copyOf struct{ part, id string }
+	sizes, copies := map[string]int{}, map[copyOf]int{}
+	for _, replica := range replicas {
+		if !r.keepsAll(replica) {
+			continue
+		}
+		sizes[replica.Part]++
+		for _, id := range slices.Compact(slices.Sorted(slices.Values(replica.IDs))) {
+			copies[copyOf{replica.Part, id}]++
+		}
+	}
+	found := map[string]bool{}
+	for _, replica := range replicas {
+		for _, id := range replica.IDs {
+			found[id] = found[id] || copies[copyOf{replica.Part, id}] == sizes[replica.Part] && r.keepsAll(replica)
+		}
+	}
+	return found
 }
 
 // announceKeeping tells the checker which replicas keep every message, before the first one is sent.
@@ -119,20 +152,28 @@ func (m *Machine) replicasStage() stage {
 		skip: m.skipsReplicas, timeout: timeout,
 		enter: func() {
 			m.tellAll(faults.Producer, Effect{Kind: Hush, Until: m.now + 4*timeout}) // its one message is due halfway
-			asked := history.Event{Ev: history.Note, What: history.NoteReplicasAsked, Topic: m.plan.Workload.Topic}
-			if kind, _ := m.plan.Target.Describe(); kind.ReadMovesLeaders { // the plan was validated
-				asked.Text = history.MovesLeaders
-			}
-			m.record(asked)
-			// An ephemeral channel need not keep anything.
-			unowed := func(channel string) bool {
-				return m.awaitsCreation(channel) || strings.HasSuffix(channel, scenarios.Ephemeral)
-			}
-			m.do(Effect{Kind: ReadReplicas, Channels: m.replicas.withUnread(slices.DeleteFunc(channelsOf(m.plan.Workload), unowed))})
+			m.replicas.isLast = true
+			m.askForReplicas()
 		},
-		done:      func() bool { return m.replicas.done },
+		done:      func() bool { return !m.replicas.asked },
 		onTimeout: func() { m.replicasRead(&Event{Text: "the read did not end in time"}) },
 	}
+}
+
+// askForReplicas begins a read.
+func (m *Machine) askForReplicas() {
+	m.replicas.asked = true
+	asked := history.Event{Ev: history.Note, What: history.NoteReplicasAsked, Topic: m.plan.Workload.Topic}
+	kind, _ := m.plan.Target.Describe() // the plan was validated
+	if kind.ReadMovesLeaders {
+		asked.Text = history.MovesLeaders
+	}
+	m.record(asked)
+	// An ephemeral channel need not keep anything.
+	unowed := func(channel string) bool {
+		return m.awaitsCreation(channel) || strings.HasSuffix(channel, scenarios.Ephemeral)
+	}
+	m.do(Effect{Kind: ReadReplicas, Channels: m.replicas.withUnread(slices.DeleteFunc(channelsOf(m.plan.Workload), unowed))})
 }
 
 // tellAll gives an effect to each client of a role that can take commands.
@@ -145,24 +186,28 @@ func (m *Machine) tellAll(role faults.Role, e Effect) {
 	}
 }
 
-// replicasRead records the result of the read, and lets the consumers answer.
+// replicasRead records the result of a read. After the last one, it lets the consumers answer.
 func (m *Machine) replicasRead(ev *Event) {
-	if m.replicas.done {
+	if !m.replicas.asked {
 		return
 	}
+	onAll := m.replicas.onAll(ev.Replicas)
 	note := func(e history.Event) {
 		e.Ev, e.Topic = history.Note, m.plan.Workload.Topic
 		m.record(e)
 	}
 	for _, r := range ev.Replicas {
 		for _, id := range r.IDs {
-			if m.replicas.lists(r, id) {
+			if m.replicas.lists(r, id, onAll[id]) {
 				note(history.Event{What: history.NoteReplicaHas, Target: r.Node, Channel: r.Channel, ID: id})
 			}
 		}
 		note(history.Event{What: history.NoteReplicaRead, Target: r.Node, Channel: r.Channel, Pos: r.Part, Text: r.Unread})
 	}
 	note(history.Event{What: history.NoteReplicasDone, Text: ev.Text})
-	m.replicas = replicaReading{done: true}
-	m.tellAll(faults.Consumer, Effect{Kind: Release})
+	m.replicas.asked, m.replicas.agreed = false, onAll
+	if m.replicas.isLast {
+		m.replicas = replicaReading{}
+		m.tellAll(faults.Consumer, Effect{Kind: Release})
+	}
 }

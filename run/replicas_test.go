@@ -39,7 +39,8 @@ func TestTheHistoryListsOnlyTheUnfinishedMessagesOfAReplica(t *testing.T) {
 		m.Observe(21*second, e)
 	}
 	var fx Effects
-	m.Step(21*second, Event{Kind: ReplicasRead, Replicas: []Replica{{Node: "broker-1", IDs: []string{"finished", "open"}}}}, &fx)
+	m.Step(25*second, Event{}, &fx) // the read begins
+	m.Step(26*second, Event{Kind: ReplicasRead, Replicas: []Replica{{Node: "broker-1", IDs: []string{"finished", "open"}}}}, &fx)
 	var listed []string
 	for _, e := range fx.List {
 		if e.Line.What == history.NoteReplicaHas {
@@ -55,8 +56,19 @@ func TestTheHistoryListsEveryMessageOfAReplicaThatKeepsThem(t *testing.T) {
 	plan := planOf()
 	plan.Phases.ReadReplicas = true
 	m := New(Config{Plan: plan, KeepsFinished: true})
-	if !m.replicas.lists(Replica{Node: "broker-1"}, "finished") {
+	if !m.replicas.lists(Replica{Node: "broker-1"}, "finished", true) {
 		t.Error("a finished message is left out")
+	}
+}
+
+func TestAReadBetweenEpisodesListsOnlyWhatIsNewOrDiffers(t *testing.T) {
+	r := replicaReading{keeps: true, agreed: map[string]bool{"old": true, "dropped": true}}
+	first := Replica{Node: "broker-1", IDs: []string{"old", "dropped", "dropped", "new"}}
+	onAll := r.onAll([]Replica{first, {Node: "broker-2", IDs: []string{"old", "new"}}})
+	for id, want := range map[string]bool{"old": false, "dropped": true, "new": true} {
+		if r.lists(first, id, onAll[id]) != want {
+			t.Errorf("listing %s should be %t", id, want)
+		}
 	}
 }
 

@@ -92,6 +92,9 @@ const (
 	Down      // the run has failed, because the brokers have served no client within their deadline
 	NotDown   // the latest Down no longer holds, although the brokers may have had no client to serve
 	LossFound // the topic lacks an acknowledged message; Text is for the note of each channel that is not awaited
+
+	Received    // the target of fault Ref has received Bytes from the other brokers; see faults.Fault.MetersRepair
+	LeaderMoved // the system has answered the effect MoveLeader, in whatever way
 )
 
 // Event is an observation that a host passes to Machine.Step.
@@ -110,6 +113,7 @@ type Event struct {
 	MetMessages bool // with Touched: the fault has failed a call on a file that holds messages
 
 	Replicas []Replica
+	Bytes    int64
 }
 
 // End describes how a process exited.
@@ -171,6 +175,10 @@ const (
 	RushLong     // like Rush, with messages that need many packets
 	Flood        // make the producer Process send up to Count extra messages at full speed, some of them large
 	SeekLoss     // read the workload's topic to its end, without a line in the history -> LossFound, or no response
+	Postpone     // make the producer Process keep back the retries of some sends that get no answer
+	Resume       // make it send those again now
+	Probe        // make it have one message open at a time, until the brokers acknowledge again
+	MoveLeader   // ask the system once to make Process the leader of the workload's topic -> LeaderMoved
 )
 
 // Effect is a command that the machine gives to its host.

@@ -68,7 +68,8 @@ func (s Scenario) withoutKnownTriggers() Scenario {
 	for _, variant := range before.variants() {
 		for _, trigger := range variant.Triggers() {
 			isSelected := slices.Contains(selected, everyTrigger) || slices.Contains(selected, trigger.Bug)
-			if isSelected && !s.hasEntryFor(trigger.Bug) && before.hasTrigger(trigger) {
+			isLeftToFile := trigger.Stall == nil && s.hasEntryFor(trigger.Bug) // an entry cannot extend a deadline
+			if isSelected && !isLeftToFile && before.hasTrigger(trigger) {
 				s = s.withoutTrigger(trigger, before.hasNeededFaults(trigger))
 			}
 		}

@@ -29,6 +29,9 @@
 // package hazards lists its own. Those that strike a consumer come last, because the consumer of a
 // shared channel that holds the most messages is killed for good, and the others must take over.
 //
+// A cluster begins with repairs, whose parts are axes that each take turns (repair_draw.go). Its other
+// episodes share their restarts, and take turns with their variants (episode_cluster.go).
+//
 // Each further episode is the one whose combinations of parts have not occurred for the longest
 // time, counting the preceding seeds. Seeds 1 to 12 form one such sequence, 13 to 24 the next, and
 // so on. Parts that put fewer messages at risk are drawn less often. Simple episodes run first, so

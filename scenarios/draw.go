@@ -298,7 +298,7 @@ func drawSubset(r *random.Stream, list []string, n int) []string {
 	return side
 }
 
-func shuffle(r *random.Stream, list []string) {
+func shuffle[T any](r *random.Stream, list []T) {
 	for i := len(list) - 1; i > 0; i-- {
 		j := r.Below(int64(i) + 1)
 		list[i], list[j] = list[j], list[i]

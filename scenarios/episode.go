@@ -16,10 +16,10 @@ import (
 // number carry that out.
 type Episode struct {
 	Queue      faults.Evidence `json:"queue"`                // The state of the messages: empty, publishing, waiting, held, delayed or large.
-	Impairment string          `json:"impairment,omitempty"` // failing-writes, failing-syncs, failing-reads, slow-disk, partition, lagging-replica, reset-connections, half-open-connections, stalled-connections or cut-frames; omitted for none.
-	Blow       faults.Kind     `json:"blow"`                 // kill, stop, power-loss, pause, redeploy or none.
-	Moment     string          `json:"moment,omitempty"`     // during, restart-inside, after or in-recovery; omitted for one main fault without an impairment, and without a main fault.
-	Victim     string          `json:"victim,omitempty"`     // leader, follower, one, majority, all, each or consumer; omitted for a single broker.
+	Impairment string          `json:"impairment,omitempty"` // failing-writes, failing-syncs, failing-reads, slow-disk, partition, lagging-replica, reset-connections, half-open-connections, stalled-connections or cut-frames; for a repair, stale-leader, stale-follower, stale-channel-leader or stale-metadata-leader; omitted for none.
+	Blow       faults.Kind     `json:"blow"`                 // kill, stop, power-loss, pause, redeploy or none; in a repair also partition.
+	Moment     string          `json:"moment,omitempty"`     // during, restart-inside, after, in-recovery, in-repair or in-slow-repair; omitted for one main fault without an impairment, and without a main fault or a repair.
+	Victim     string          `json:"victim,omitempty"`     // leader, follower, one, majority, all, each, consumer or stale; omitted for a single broker.
 	Channel    string          `json:"channel,omitempty"`    // The channel whose messages wait or are held.
 
 	Details EpisodeDetails `json:"details,omitzero"` // How the parts are carried out.
@@ -30,11 +30,11 @@ type Episode struct {
 type EpisodeDetails struct {
 	Broker   int    `json:"broker,omitempty"`    // The number of the victim "one".
 	Long     bool   `json:"long,omitempty"`      // Whether the partition, or else the outage, lasts beyond the recovery bound; for a stall or a single broker, beyond the lease.
-	Error    string `json:"error,omitempty"`     // How writes or reads fail: short-writes, one-short-write, full-disk, all-reads or some-reads.
+	Error    string `json:"error,omitempty"`     // How writes or reads fail: short-writes, one-short-write, full-disk, all-reads or some-reads. How a broker becomes stale: cut-off, cut-off-and-killed, cut-off-and-paused, killed, stopped or paused.
 	AllFiles bool   `json:"all_files,omitempty"` // Whether reads, writes or syncs fail in every file, and not only in those that hold messages.
 	Model    string `json:"model,omitempty"`     // The model of the first power loss.
-	Again    string `json:"again,omitempty"`     // When the second fault comes: when-ready, at-start, at-write, at-sync, at-read or reboot.
-	Messages int    `json:"messages,omitempty"`  // The size of a large backlog, if the brokers take that many in time.
+	Again    string `json:"again,omitempty"`     // When the second fault comes: when-ready, at-start, at-write, at-sync, at-read or reboot. How a stale broker leads after its repair: leads or is-elected.
+	Messages int    `json:"messages,omitempty"`  // The size of a large backlog, or the number of long messages that a stale broker misses, if the brokers take that many in time.
 	Idle     bool   `json:"idle,omitempty"`      // Whether the producers rest for 4 s before the main fault.
 	Chained  bool   `json:"chained,omitempty"`   // Whether the next episode begins before the messages are settled.
 }
@@ -70,14 +70,24 @@ func fileOperationOf(again string) (operation string, found bool) {
 }
 
 // hasChannel reports whether the episode's state of the queue is that of one channel.
-func (e Episode) hasChannel() bool { return e.Queue != faults.Empty && e.Queue != faults.Delayed }
+func (e Episode) hasChannel() bool {
+	return e.Queue != faults.Empty && (e.Queue != faults.Delayed || e.holdsMessages())
+}
+
+// holdsMessages reports whether consumers hold messages at the main fault. A restart of a whole cluster is costly,
+// so one over delayed messages or a large backlog meets held ones too.
+func (e Episode) holdsMessages() bool {
+	isShared := e.Victim == faults.VictimAll && (e.Queue == faults.Delayed || e.Queue == faults.Large)
+	return e.Queue == faults.Held || isShared
+}
 
 func queueStates() []faults.Evidence {
 	return []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed, faults.Large}
 }
 
 func impairments() []string {
-	return append([]string{"", faults.FailingWrites, faults.FailingSyncs, faults.FailingReads, faults.SlowDisk, faults.Partitioned, faults.LaggingReplica}, connectionBreaks()...)
+	ofBrokers := []string{"", faults.FailingWrites, faults.FailingSyncs, faults.FailingReads, faults.SlowDisk, faults.Partitioned, faults.LaggingReplica}
+	return slices.Concat(ofBrokers, connectionBreaks(), faults.StaleBrokers())
 }
 
 func connectionBreaks() []string {
@@ -85,11 +95,14 @@ func connectionBreaks() []string {
 }
 
 func moments() []string {
-	return []string{"", faults.During, faults.RestartInside, faults.JustAfter, faults.InRecovery}
+	return []string{"", faults.During, faults.RestartInside, faults.JustAfter, faults.InRecovery, faults.InRepair, faults.InSlowRepair}
 }
 
+// blows lists the main faults of all episodes.
+func blows() []faults.Kind { return append(faults.MainFaults(), faults.Partition) }
+
 func victims() []string {
-	return []string{"", faults.VictimLeader, faults.VictimFollower, faults.VictimOne, faults.VictimMajority, faults.VictimAll, faults.VictimEach, faults.VictimConsumer}
+	return []string{"", faults.VictimLeader, faults.VictimFollower, faults.VictimOne, faults.VictimMajority, faults.VictimAll, faults.VictimEach, faults.VictimConsumer, faults.VictimStale}
 }
 
 // parts returns the queue, the impairment, the blow, the moment and the victim.
@@ -101,7 +114,8 @@ func (e Episode) parts() [5]string {
 func (e Episode) hasPart(list []string) bool {
 	own := e.parts()
 	isListed := func(part string) bool { return slices.Contains(list, part) }
-	return slices.ContainsFunc(own[:], isListed) || e.Blow.Spec().Graceful && isListed(string(faults.Stop))
+	hasStop := e.Blow.Spec().Graceful && isListed(string(faults.Stop))
+	return slices.ContainsFunc(own[:], isListed) || hasStop || slices.ContainsFunc(e.partsOfRepair(), isListed)
 }
 
 // partNames lists every value that a part of an episode can have, except "".
@@ -117,9 +131,8 @@ func partNames() (names []string) {
 
 // Describe returns a phrase such as "a kill of the leader during a partition, with waiting messages".
 func (e Episode) Describe() string {
-	blow := "a " + e.Blow.Name()
-	if e.Blow == faults.Stop {
-		blow = "a graceful stop"
+	if e.Repairs() {
+		return e.describeRepair()
 	}
 	victim := map[string]string{
 		faults.VictimLeader: " of the leader", faults.VictimFollower: " of a follower", faults.VictimOne: " of one broker",
@@ -131,7 +144,7 @@ func (e Episode) Describe() string {
 		faults.ResetConnections: "connection resets", faults.HalfOpenConnections: "half-open connections",
 		faults.StalledConnections: "stalled connections", faults.CutFrames: "resets inside a message",
 	}[e.Impairment]
-	phrase := blow + victim
+	phrase := e.describeBlow() + victim
 	switch {
 	case e.HasOnlyDiskErrors():
 		phrase = impairment + victim + " without a restart"
@@ -164,8 +177,18 @@ func (e Episode) Describe() string {
 	return phrase + ", with " + string(e.Queue) + " messages"
 }
 
+func (e Episode) describeBlow() string {
+	if e.Blow == faults.Stop {
+		return "a graceful stop"
+	}
+	return "a " + e.Blow.Name()
+}
+
 // WithoutImpairment returns the episode that remains if the impairment has no effect.
 func (e Episode) WithoutImpairment() Episode {
+	if e.Repairs() { // its broker has been stale without any impairment
+		return e
+	}
 	e.Impairment = ""
 	if e.Moment != faults.InRecovery {
 		e.Moment = ""
@@ -180,7 +203,7 @@ func (p Plan) validateEpisodes() error {
 	}
 	for i, e := range p.Episodes {
 		known := slices.Contains(queueStates(), e.Queue) && slices.Contains(impairments(), e.Impairment) &&
-			slices.Contains(faults.MainFaults(), e.Blow) && slices.Contains(moments(), e.Moment) && slices.Contains(victims(), e.Victim)
+			slices.Contains(blows(), e.Blow) && slices.Contains(moments(), e.Moment) && slices.Contains(victims(), e.Victim)
 		if !known {
 			return fmt.Errorf("episode %d has the parts %.40q, of which one is unknown or in the wrong key; allowed: %s", i+1, e.parts(), strings.Join(partNames(), ", "))
 		}
@@ -232,7 +255,7 @@ func (p Plan) ExpectedChaos() int64 {
 		if slices.ContainsFunc(f.Await, func(c faults.Condition) bool { return c.For == faults.Large }) {
 			length += floodWithin
 		}
-		if spec.Class == faults.OfProcess {
+		if spec.Class == faults.OfProcess || f.MetersRepair() {
 			length += p.Target.TypicalRecovery()
 		}
 	}

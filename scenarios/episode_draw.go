@@ -23,6 +23,9 @@ const seedsPerRound = 12
 // quickRestart is the longest typical recovery of a system that gets every variant of an episode in each seed.
 const quickRestart = 2 * second
 
+// slowRestart is the typical recovery beyond which a system gets no election that a request can replace.
+const slowRestart = 10 * second
+
 // drawnEpisode is an episode with the recipe that its need prescribes. The seed draws the other details.
 type drawnEpisode struct {
 	Episode
@@ -52,6 +55,8 @@ func (x episodeSpace) ofHazards() []hazards.Episode {
 	return hazards.Episodes(hazards.Space{
 		Brokers:          x.target.Size(),
 		SeesLeader:       x.seesLeader(),
+		Repairs:          x.cutsOffStaleLeader(),
+		ReadsReplicas:    x.readsReplicas,
 		MainFaults:       x.allowedBlows(),
 		Restart:          x.restart(),
 		ReliesOnReplicas: x.reliesOnReplicas(),
@@ -102,33 +107,51 @@ func (x episodeSpace) growsFiles() bool {
 	return !Own(x.target) && slices.Contains(x.injects, faults.DiskFull)
 }
 
-// draw returns the episodes of a seed: the needed ones, and a number of further ones.
+// needsOf returns the episodes that a seed must have, of those in all. possible holds the episodes of the space.
+func (x episodeSpace) needsOf(all []hazards.Episode, possible []Episode, seed uint64) []hazards.Episode {
+	if clustered(x.target) {
+		return x.needsOfCluster(all, possible, seed)
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(n hazards.Episode) bool { return !x.isNeeded(n, seed) })
+}
+
+// draw returns the episodes of a seed: the needed ones, and a number of further ones. In a cluster, two of three
+// further ones are repairs. The repairs come first, because most bugs of a cluster are in replication.
 func (x episodeSpace) draw(seed uint64, further int) (drawn []drawnEpisode) {
-	onBrokers := slices.DeleteFunc(x.ofHazards(), strikesConsumer)
-	needsOf := func(seeds ...uint64) []hazards.Episode {
-		return slices.DeleteFunc(slices.Clone(onBrokers), func(n hazards.Episode) bool {
-			return slices.ContainsFunc(seeds, func(seed uint64) bool { return !x.isNeeded(n, seed) })
-		})
+	ofRepairs, others := splitBy(x.ofHazards(), func(n hazards.Episode) bool { return n.Repair != nil })
+	add := func(need hazards.Repair, needed bool) (found bool) {
+		e, found := x.drawRepair(need, seed, len(drawn))
+		if found {
+			drawn = append(drawn, drawnEpisode{e, recipe{needed: needed}})
+		}
+		return found
 	}
+	for _, n := range ofRepairs {
+		add(*n.Repair, true)
+	}
+	left := further
+	for left > further/3 && add(hazards.Repair{}, false) {
+		left--
+	}
+	return append(drawn, x.deal(slices.DeleteFunc(others, strikesConsumer), seed, left)...)
+}
+
+// deal returns the episodes of a seed that have no repair. all holds the needs of any seed.
+func (x episodeSpace) deal(all []hazards.Episode, seed uint64, further int) (drawn []drawnEpisode) {
+	possible := x.list()
 	round, turn := (seed-1)/seedsPerRound, (seed-1)%seedsPerRound
-	perSeed := len(needsOf(1, 2)) + further
-	d := newDealer(x.list(), stream(round, []string{"episodes"}, "preference"), 4*perSeed)
+	inEverySeed := countOf(all, func(n hazards.Episode) bool { return x.isNeeded(n, 1) && x.isNeeded(n, 2) })
+	d := newDealer(possible, stream(round, []string{"episodes"}, "preference"), 4*(inEverySeed+further))
 	for earlier := range turn + 1 {
-		drawn = d.deal(needsOf(seed-turn+earlier), further)
+		drawn = d.deal(x.needsOf(all, possible, seed-turn+earlier), further)
 	}
-	// The needed partitions stay in front, while each broker still has the producer that began with it.
-	rest := drawn
-	for len(rest) > 0 && rest[0].needed && rest[0].Impairment == faults.Partitioned {
-		rest = rest[1:]
-	}
-	order := stream(seed, []string{"episodes"}, "order")
-	for i := len(rest) - 1; i > 0; i-- {
-		j := order.Below(int64(i) + 1)
-		rest[i], rest[j] = rest[j], rest[i]
-	}
+	// The needed partitions test replication too, so they stay in front.
+	isFirst := func(e drawnEpisode) bool { return e.needed && e.Impairment == faults.Partitioned }
+	first, rest := splitBy(drawn, isFirst)
+	shuffle(stream(seed, []string{"episodes"}, "order"), rest)
 	slices.SortStableFunc(rest, func(a, b drawnEpisode) int { return cmp.Compare(a.stage(), b.stage()) })
 	drawChains(rest, stream(seed, []string{"episodes"}, "chains"))
-	return drawn
+	return append(first, rest...)
 }
 
 // stage gives the order of a seed's episodes. The run ends at the first loss, so the episodes with one
@@ -140,6 +163,8 @@ func (e drawnEpisode) stage() int {
 	switch {
 	case e.Blow == faults.None:
 		return 1
+	case e.Blow.Spec().NewContainer && e.restartsAll(): // a cluster's only stop is over its large backlog
+		return 7
 	case e.Blow.Spec().NewContainer:
 		return 3
 	case e.needed && isPlain && !e.Outlasts:
@@ -227,8 +252,9 @@ func (d *dealer) deal(needs []hazards.Episode, further int) (drawn []drawnEpisod
 		mayRepeatUpTo = 0
 	}
 	for range further {
+		mayRestartAll := countOf(drawn, drawnEpisode.restartsAll) < mostRestarts
 		if e, found := d.best(func(c *candidate) bool {
-			return !c.isCostly && d.lastDealt[c.whole()] <= mayRepeatUpTo
+			return !c.isCostly && d.lastDealt[c.whole()] <= mayRepeatUpTo && (mayRestartAll || !c.restartsAll())
 		}); found {
 			drawn = append(drawn, drawnEpisode{Episode: e})
 		}

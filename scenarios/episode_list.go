@@ -21,25 +21,25 @@ func listedEpisodeKeys() []form.Key {
 	choice := func(name string, choices []string, about string) form.Key {
 		return form.Key{Path: episodesKey + "[]." + name, Shape: form.Choice, Choices: without(choices, ""), About: about}
 	}
-	blow := choice("blow", asWords(faults.MainFaults()), "The episode's main fault. With none, a disk error heals or connections break, and the brokers keep running.")
+	blow := choice("blow", asWords(blows()), "The episode's main fault. With none, a disk error heals, connections break or a stale broker catches up, and nothing else happens. A partition strikes only a repair.")
 	blow.Required = true
 	queue := choice("queue", asWords(queueStates()), "The state of the messages at the main fault. If connections break or there is no main fault, the default is held.")
 	queue.Default = string(faults.Waiting)
 	onOrOff := []string{"off", "on"}
 	return []form.Key{
 		queue,
-		{Path: episodesKey + "[].messages", Shape: form.Number, Lo: 1, Hi: maxLargeBacklog, About: "The size of a large backlog. A slow broker gets fewer. By default the seed draws it."},
-		choice("impairment", impairments(), "What hinders the brokers or breaks their clients' connections before the main fault. The default is nothing."),
+		{Path: episodesKey + "[].messages", Shape: form.Number, Lo: 1, Hi: maxLargeBacklog, About: "The size of a large backlog. A slow broker gets fewer. By default the seed draws it. With a stale broker, it is the number of messages of 32 KiB that it misses, by default 48."},
+		choice("impairment", impairments(), "What hinders the brokers or breaks their clients' connections before the main fault. The default is nothing. A stale broker is away while the others write past it, and the main fault then strikes its repair."),
 		blow,
-		choice("moment", moments(), "When the main fault comes. With an impairment, the default is during, or restart-inside for failing-reads. Without one, only in-recovery is allowed, which repeats the fault."),
-		choice("victim", victims(), "Who gets the main fault. In a cluster, the default is all. With each, the brokers are redeployed one at a time. With consumer, one that holds messages is paused, or in the last episode killed, and the others must take over."),
+		choice("moment", moments(), "When the main fault comes. With an impairment, the default is during, or restart-inside for failing-reads. Without one, only in-recovery is allowed, which repeats the fault. With a stale broker, a thin link stretches the repair (in-repair, the default), or a slow disk does (in-slow-repair)."),
+		choice("victim", victims(), "Who gets the main fault. In a cluster, the default is all. With each, the brokers are redeployed one at a time. With consumer, one that holds messages is paused, or in the last episode killed, and the others must take over. In a repair, it is the broker that leads by then (leader, the default), the stale one, or another follower."),
 		{Path: episodesKey + "[].channel", Shape: form.Name, About: "The channel whose messages wait or are held. The default is the channel with the fewest consumers, or with the most if the victim is consumer."},
 		{Path: episodesKey + "[].broker", Shape: form.Number, Lo: 1, Hi: maxListedBroker, About: "The number of the victim one. By default the seed draws it."},
 		choice("long", onOrOff, "Whether the partition, or else the outage, lasts beyond phases.recovery. The outage of one broker of a cluster lasts until the others serve every client, which they must. A stall of the connections, or the outage of a single broker, lasts beyond the lease."),
-		choice("error", append(writeErrors(), readErrors()...), "How failing-writes or failing-reads fail. The defaults are short-writes and all-reads."),
+		choice("error", slices.Concat(writeErrors(), readErrors(), faults.Absences()), "How failing-writes or failing-reads fail, or how a broker becomes stale. The defaults are short-writes, all-reads and cut-off."),
 		choice("all_files", onOrOff, "Whether failing reads, writes or syncs hit every file, and not only those that hold messages."),
 		choice("model", []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal}, "The model of the episode's power losses. By default they have none."),
-		choice("again", secondBlows(), "When the second fault of in-recovery comes: at a file operation on messages, just after the start, or once the victim is ready, which is the default. With reboot, it is a power loss at the start."),
+		choice("again", append(secondBlows(), waysToLead()...), "When the second fault of in-recovery comes: at a file operation on messages, just after the start, or once the victim is ready, which is the default. With reboot, it is a power loss at the start. With leads, a stale broker is made the leader after its repair, on request if the system allows that. With is-elected, partitions force an election that it wins."),
 		choice("idle", onOrOff, "Whether the producers rest for 4 s before the main fault, so that the last finishes must be durable. It needs the queue empty or waiting, and no impairment."),
 		choice("chained", onOrOff, "Whether the next episode begins before this one's messages are settled."),
 	}
@@ -51,6 +51,9 @@ const maxListedBroker = 99
 // maxLargeBacklog bounds the key messages.
 const maxLargeBacklog = 100_000
 
+// mostMissed bounds that key for a stale broker, to 125 MiB.
+const mostMissed = 4_000
+
 func asWords[T ~string](list []T) (words []string) {
 	for _, item := range list {
 		words = append(words, string(item))
@@ -60,6 +63,17 @@ func asWords[T ~string](list []T) (words []string) {
 
 func (s Scenario) listsEpisodes() bool {
 	return s.file.Count(episodesKey) > 0 && s.hasEpisodes() && !s.hasHazardFaults()
+}
+
+// listsRepair reports whether a listed episode makes a broker stale.
+func (s Scenario) listsRepair() bool {
+	for i := range s.file.Count(episodesKey) {
+		impairment := s.file.Text(form.Join(episodesKey, strconv.Itoa(i)) + ".impairment")
+		if (Episode{Impairment: impairment}).Repairs() {
+			return s.listsEpisodes()
+		}
+	}
+	return false
 }
 
 // listedEpisode returns an item of the key episodes with its defaults.
@@ -76,6 +90,10 @@ func (s Scenario) listedEpisode(i int, load Workload) Episode {
 	}
 	if s.hasKey(at + "messages") {
 		e.Details.Messages = int(s.file.Number(at + "messages"))
+	}
+	if e.Repairs() {
+		e.Channel = cmp.Or(e.Channel, load.channelFor(handoverChannel, slices.MaxFunc))
+		return e.withRepairDefaults()
 	}
 	if e.KeepsConsumers() && !s.hasKey(at+"queue") {
 		e.Queue = faults.Held
@@ -151,6 +169,9 @@ func (s Scenario) checkListedEpisodes() error {
 // whyNotListed returns a key of an episode and what is wrong with it, or "".
 func (s Scenario) whyNotListed(e Episode, isLast bool) (key, why string) {
 	x := s.episodeSpace(s.most, nil)
+	if e.Repairs() || e.hasPartOfRepair() {
+		return s.whyNoRepair(x, e)
+	}
 	allowed := append(x.victims(), faults.VictimConsumer)
 	if clustered(s.Target) {
 		allowed = append(allowed, faults.VictimOne, faults.VictimMajority, faults.VictimEach)
@@ -201,6 +222,30 @@ func (s Scenario) whyNotListed(e Episode, isLast bool) (key, why string) {
 	return "", ""
 }
 
+// whyNoRepair is whyNotListed for an episode that has a part of a repair.
+func (s Scenario) whyNoRepair(x episodeSpace, e Episode) (key, why string) {
+	channels := s.most.durableChannels()
+	switch {
+	case !e.Repairs():
+		return "impairment", "must be one of " + strings.Join(faults.StaleBrokers(), ", ") + " with blow: partition, victim: stale, or a moment in a repair"
+	case s.Target.Size() < 3:
+		return "impairment", "is " + e.Impairment + ", which needs at least three brokers"
+	case !x.seesLeader():
+		return "impairment", "is " + e.Impairment + ", but Pestle cannot see this system's leader; write partition"
+	case !slices.Contains(channels, e.Channel):
+		return "channel", "is " + e.Channel + "; allowed: " + strings.Join(channels, ", ")
+	case !e.isWholeRepair():
+		return "impairment", "is " + e.Impairment + ", which needs the queue waiting, the moment in-repair or in-slow-repair, no redeploy, and the victim leader, follower or stale unless the blow is none"
+	case !slices.Contains(faults.Absences(), e.Details.Error):
+		return "error", "is " + e.Details.Error + "; a broker becomes stale by " + strings.Join(faults.Absences(), ", ")
+	case e.Details.Again != "" && !slices.Contains(waysToLead(), e.Details.Again):
+		return "again", "is " + e.Details.Again + "; after a repair, write leads or is-elected"
+	case e.Details.Messages > mostMissed:
+		return "messages", "is " + strconv.Itoa(e.Details.Messages) + "; a stale broker can miss at most " + strconv.Itoa(mostMissed)
+	}
+	return "", ""
+}
+
 // misplacedDetail returns the key of a detail that the episode's parts have no use for, and why.
 func (e Episode) misplacedDetail(brokers int) (key, why string) {
 	d := e.Details
@@ -218,15 +263,19 @@ func (e Episode) misplacedDetail(brokers int) (key, why string) {
 		return "error", "applies only to impairment: " + faults.FailingWrites
 	case slices.Contains(readErrors(), d.Error) && e.Impairment != faults.FailingReads:
 		return "error", "applies only to impairment: " + faults.FailingReads
-	case d.Messages != 0 && e.Queue != faults.Large:
-		return "messages", "applies only to queue: " + string(faults.Large)
+	case slices.Contains(faults.Absences(), d.Error) && !e.Repairs():
+		return "error", "is " + d.Error + ", which applies only to a stale broker"
+	case slices.Contains(waysToLead(), d.Again) && !e.Repairs():
+		return "again", "is " + d.Again + ", which applies only to a stale broker"
+	case d.Messages != 0 && e.Queue != faults.Large && !e.Repairs():
+		return "messages", "applies only to queue: " + string(faults.Large) + ", or to a stale broker"
 	case d.Idle && (e.Impairment != "" || e.Queue != faults.Empty && e.Queue != faults.Waiting):
 		return "idle", "applies only to the queue empty or waiting, without an impairment"
 	case d.AllFiles && !e.hasDiskErrors() && e.Impairment != faults.FailingReads:
 		return "all_files", "applies only to " + faults.FailingReads + ", " + faults.FailingWrites + " and " + faults.FailingSyncs
 	case d.Model != "" && !cutsPower:
 		return "model", "applies only to a power loss"
-	case d.Again != "" && e.Moment != faults.InRecovery:
+	case d.Again != "" && e.Moment != faults.InRecovery && !e.Repairs():
 		return "again", "applies only to moment: " + faults.InRecovery
 	case atFileOperation && !namesBrokers:
 		return "again", "is " + d.Again + ", which needs the victim one or all"

@@ -25,6 +25,8 @@ const (
 	// episodes that no hazard needs.
 	furtherEpisodesFor = 16 * second
 	fewestFurther      = 2
+	// furtherRepairsFor is that time for a cluster, whose episodes have more recoveries.
+	furtherRepairsFor = 6 * second
 
 	// The delays that "faults: hazards" gives to messages. The shortest still has time left at a slow blow.
 	shortestDelay, longestDelay = 3 * second, 4 * second
@@ -33,7 +35,7 @@ const (
 func episodeKeys() []form.Key {
 	count := form.Key{
 		Path: episodesKey, Shape: form.Number, OrList: true, Lo: 0, Hi: maxEpisodes,
-		About: "The number of episodes that a seed draws in addition to those that test the hazards. With faults: hazards, the default is 8, or fewer for a system that restarts slowly. A scenario that lists its faults has episodes only with this key. They then run before its groups, and leave out what the seed's settings are documented not to survive. In place of the number, a list gives exactly the episodes to run, and the scenario then has only the faults that it lists.",
+		About: "The number of episodes that a seed draws in addition to those that test the hazards. With faults: hazards, the default is 8 for one broker and 3 for a cluster, or fewer for a system that restarts slowly. A scenario that lists its faults has episodes only with this key. They then run before its groups, and leave out what the seed's settings are documented not to survive. In place of the number, a list gives exactly the episodes to run, and the scenario then has only the faults that it lists.",
 	}
 	return append([]form.Key{count}, listedEpisodeKeys()...)
 }
@@ -109,6 +111,9 @@ func (s Scenario) furtherEpisodes() int {
 	if s.hasKey(episodesKey) && s.file.Count(episodesKey) == 0 {
 		return int(s.file.Number(episodesKey))
 	}
+	if clustered(s.Target) {
+		return int(furtherRepairsFor / s.Target.TypicalRecovery())
+	}
 	return max(fewestFurther, int(furtherEpisodesFor/s.Target.TypicalRecovery()))
 }
 
@@ -140,7 +145,10 @@ func (s Scenario) writeDrawnEpisodes(seed uint64, w *stepWriter) {
 	w.space.plainDisks = s.keepsDisksPlain(seed, w.space)
 	channel := w.plan.Workload.channelFor(heldChannel, slices.MinFunc)
 	for i, e := range w.space.draw(seed, s.furtherEpisodes()) {
-		if e.hasChannel() {
+		switch {
+		case e.Repairs():
+			e.Channel = w.plan.Workload.channelFor(handoverChannel, slices.MaxFunc)
+		case e.hasChannel():
 			e.Channel = channel
 		}
 		w.write(e, stream(seed, []string{episodesKey, strconv.Itoa(i)}, "details"))

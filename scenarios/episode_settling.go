@@ -18,7 +18,9 @@ const longestChain = 3
 // drawChains lets some episodes run right after each other, because a defect may need two restarts
 // with little in between. An episode that tests a hazard is always settled.
 func drawChains(list []drawnEpisode, r *random.Stream) {
-	mayChain := func(e drawnEpisode) bool { return !e.needed && e.Blow != faults.None && !e.hasDiskErrors() }
+	mayChain := func(e drawnEpisode) bool {
+		return !e.needed && e.Blow != faults.None && !e.hasDiskErrors() && !e.Repairs()
+	}
 	length := 1
 	for i := 1; i < len(list); i++ {
 		if mayChain(list[i-1]) && mayChain(list[i]) && length < longestChain && r.Permille(700) {
@@ -82,11 +84,13 @@ func (e Episode) FreezesConsumer() bool {
 }
 
 // KeepsConsumers reports whether the consumers of all channels take part in the episode, and none is killed.
-func (e Episode) KeepsConsumers() bool { return e.Blow == faults.None || e.breaksConnections() }
+func (e Episode) KeepsConsumers() bool {
+	return e.Blow == faults.None && !e.Repairs() || e.breaksConnections()
+}
 
 // SettlesLeases reports whether the run also waits for the deliveries whose lease is still running after
 // the episode. Without leases, a broker owes those as soon as their consumer is gone.
 func (p Plan) SettlesLeases(e Episode) bool {
 	_, leaseless := p.Target.Refuses("", target.Lease)
-	return leaseless || e.Queue == faults.Held || e.Blow == faults.None
+	return leaseless || e.holdsMessages() || e.Blow == faults.None && !e.Repairs()
 }

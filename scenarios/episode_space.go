@@ -31,15 +31,17 @@ type episodeSpace struct {
 	groups   []string      // The groups of episodes that the seed runs.
 	thorough bool          // The scenario has "faults: hazards" or lists its episodes, and so also strikes a broker whose settings are unsafe.
 
-	plainDisks bool // No episode impairs a disk, and no power loss has a model.
+	readsReplicas bool // The run compares the replicas after a repair.
+	plainDisks    bool // No episode impairs a disk, and no power loss has a model.
 }
 
 // episodeSpace returns the space of a plan with this workload, in the selected world.
 func (s Scenario) episodeSpace(w Workload, groups []string) episodeSpace {
 	x := episodeSpace{target: s.Target, leftOut: s.omittedParts, groups: groups, thorough: s.hasHazardFaults() || s.listsEpisodes()}
 	x.delays = w.delaysMessages() && !x.isFragile(hazards.FragileDelay)
+	x.readsReplicas = s.asksToReadReplicas() && whyNoReplicaRead(s.Target, w) == ""
 	site := s.siteIn(s.selectedWorld())
-	kinds := append(without(faults.MainFaults(), faults.None), faults.DiskWriteShort, faults.DiskFull, faults.FsyncError, faults.DiskReadError, faults.DiskSlow, faults.Partition)
+	kinds := append(without(faults.MainFaults(), faults.None), faults.DiskWriteShort, faults.DiskFull, faults.FsyncError, faults.DiskReadError, faults.DiskSlow, faults.Partition, faults.Clog)
 	x.injects = slices.DeleteFunc(kinds, func(kind faults.Kind) bool {
 		return site.obstacleTo(onAnyBroker(kind), ofWorld|ofExistingCluster|ofCommands|ofPermission|ofRoot) != nil
 	})
@@ -204,6 +206,8 @@ func (e Episode) makesSense() bool {
 	isUnderWay := e.Queue == faults.Publishing || e.Queue == faults.Held
 	blow := e.Blow.Spec()
 	switch {
+	case e.Repairs() || e.hasPartOfRepair():
+		return e.isWholeRepair()
 	case blow.NewContainer || e.Victim == faults.VictimEach:
 		return blow.NewContainer && e.Impairment == "" && e.Moment == ""
 	case e.Blow == faults.None && e.breaksConnections():
@@ -233,7 +237,7 @@ func (e Episode) breaksConnections() bool { return slices.Contains(connectionBre
 func (e Episode) onlyBreaksConnections() bool { return e.Blow == faults.None && e.breaksConnections() }
 
 func (e Episode) cutsLinks() bool {
-	return e.Impairment == faults.Partitioned || e.Impairment == faults.LaggingReplica
+	return e.Impairment == faults.Partitioned || e.Impairment == faults.LaggingReplica || e.Repairs()
 }
 
 func (e Episode) hitsOneOfSeveral() bool {
@@ -246,7 +250,7 @@ func (e Episode) sparesOtherReplicas() bool { return e.hitsOneOfSeveral() && !e.
 // group returns the fault group of "faults: hazards" that an episode belongs to.
 func (e Episode) group() string {
 	switch {
-	case e.Blow.Spec().CutsPower || e.Impairment != "" && !e.cutsLinks() && !e.breaksConnections():
+	case e.Blow.Spec().CutsPower || e.Moment == faults.InSlowRepair || e.Impairment != "" && !e.cutsLinks() && !e.breaksConnections():
 		return diskGroup
 	case e.breaksConnections():
 		return connectionsGroup

@@ -86,6 +86,10 @@ func (w *stepWriter) begin(e drawnEpisode, r *random.Stream) {
 // write adds an episode that strikes the brokers.
 func (w *stepWriter) write(e drawnEpisode, r *random.Stream) {
 	w.begin(e, r)
+	if e.Repairs() {
+		w.writeRepair()
+		return
+	}
 	victims := w.drawVictims()
 	w.prepareQueue()
 	if w.Details.Idle {
@@ -107,15 +111,15 @@ func (w *stepWriter) write(e drawnEpisode, r *random.Stream) {
 }
 
 func (w *stepWriter) writeBlows(victims []string) {
-	switch w.Queue { // these states do not last
-	case faults.Publishing:
+	switch { // these states do not last
+	case w.Queue == faults.Publishing:
 		w.await(when(faults.Publishing, 2, briefWithin))
-	case faults.Delayed:
+	case w.Queue == faults.Delayed && !w.holdsMessages(): // consumers that hold delay no more
 		w.await(when(faults.Delayed, 1, briefWithin))
 	}
 	w.strike(victims)
-	if w.Queue == faults.Held && !w.Blow.Spec().Pauses && !w.KeepsConsumers() { // the consumers must never finish what they hold
-		w.removeConsumers()
+	if w.holdsMessages() && !w.Blow.Spec().Pauses && !w.KeepsConsumers() { // the consumers must never finish what they hold
+		w.removeConsumers(w.consumersReturnAt(), w.Channel)
 	}
 	switch {
 	case w.Moment == faults.InRecovery:
@@ -172,11 +176,14 @@ func (w *stepWriter) stateWithin() int64 {
 
 func (w *stepWriter) prepareQueue() {
 	load := w.plan.Workload
-	wouldFinishBacklog := w.Queue == faults.Waiting || w.Queue == faults.Publishing || w.Queue == faults.Large
-	if wouldFinishBacklog && !w.KeepsConsumers() {
-		w.removeConsumers()
+	away := w.channelsWithBacklog()
+	if len(away) > 0 {
+		w.removeConsumers(w.consumersReturnAt(), away...)
 	}
-	if w.needed && w.Impairment == faults.Partitioned && !w.space.thorough {
+	if w.Queue == faults.Large && w.holdsMessages() {
+		w.await(when(faults.Held, w.mostHeld(), w.stateWithin()))
+	}
+	if w.needed && w.Impairment == faults.Partitioned {
 		w.spreadProducers()
 	}
 	switch w.Queue {
@@ -188,6 +195,9 @@ func (w *stepWriter) prepareQueue() {
 		w.await(when(faults.Held, w.mostHeld(), w.stateWithin()))
 	case faults.Delayed:
 		w.await(when(faults.Delayed, 1, w.stateWithin()))
+		if w.holdsMessages() {
+			w.await(when(faults.Held, w.mostHeld(), briefWithin))
+		}
 	case faults.Large:
 		w.Details.Messages = cmp.Or(w.Details.Messages, backlogOf(w.plan.Seed))
 		wanted := int64(w.Details.Messages)
@@ -221,15 +231,30 @@ func (w *stepWriter) mostHeld() int64 {
 	return most
 }
 
-// removeConsumers keeps the consumers of the episode's channel away until the brokers are started again.
-// A large backlog waits on every channel, which also leaves the brokers more time for the producers.
-func (w *stepWriter) removeConsumers() {
-	channels := []string{w.Channel}
-	if w.Queue == faults.Large {
-		channels = append(without(w.plan.Workload.durableChannels(), keptChannel, w.Channel), w.Channel)
+// channelsWithBacklog lists the channels whose consumers would finish the episode's messages too early. A large
+// backlog waits on every channel, which also leaves the brokers more time for the producers.
+func (w *stepWriter) channelsWithBacklog() []string {
+	others := without(w.plan.Workload.durableChannels(), keptChannel, w.Channel)
+	switch {
+	case w.KeepsConsumers():
+	case w.Queue == faults.Large && w.holdsMessages():
+		return others
+	case w.Queue == faults.Large:
+		return append(others, w.Channel)
+	case w.Queue == faults.Waiting, w.Queue == faults.Publishing:
+		return []string{w.Channel}
 	}
-	until := []faults.Condition{when(w.consumersReturnAt(), 0, stepWithin)}
-	w.add(faults.Fault{Kind: faults.Kill, For: stepWithin, Until: until, Maybe: true}, w.plan.Workload.consumersOf(channels...)...)
+	return nil
+}
+
+// removeConsumers keeps the consumers of some channels away until the run has some evidence.
+func (w *stepWriter) removeConsumers(until faults.Evidence, channels ...string) {
+	f := faults.Fault{Kind: faults.Kill, For: stepWithin, Maybe: true}
+	if until == faults.Repaired {
+		f.For = repairWithin
+	}
+	f.Until = []faults.Condition{when(until, 0, f.For)}
+	w.add(f, w.plan.Workload.consumersOf(channels...)...)
 }
 
 // spreadProducers restarts the producers. That returns each to a broker of its own, so that the leader has one.

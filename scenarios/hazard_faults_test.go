@@ -48,16 +48,16 @@ func TestHazardFaultsSuitTheTargetAndTheWorld(t *testing.T) {
 		root              bool
 		kinds, limited    string
 	}{
-		{"a simulated cluster", "target: {nodes: 3}", WorldSim, false, "disk-write-short fsync-error kill partition power-loss", ""},
+		{"a simulated cluster", "target: {nodes: 3}", WorldSim, false, "clog disk-write-short fsync-error kill partition power-loss", ""},
 		{"one real node", "", WorldProcess, true, "disk-write-short fsync-error kill power-loss", ""},
 		{"an unsafe setting gets the same faults", "target: {durability: memory}", WorldProcess, true, "disk-write-short fsync-error kill power-loss", ""},
 		{"no root", "target: {nodes: 3}", WorldProcess, false, "kill", ""},
-		{"another system in Docker", "target: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, true, "kill partition", ""},
+		{"another system in Docker", "target: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, true, "clog kill partition", ""},
 		{
 			"the same with power losses", "compose: {allow: [power-loss]}\ntarget: {kind: nats, nodes: 3, settings: {sync_interval: always}}", WorldDocker, false,
-			"disk-full disk-write-short fsync-error kill partition power-loss", "",
+			"clog disk-write-short fsync-error kill partition power-loss", "",
 		},
-		{"a system that relies on its replicas", "target: {kind: kafka, nodes: 3}", WorldProcess, true, "disk-full disk-write-short kill partition power-loss", "cluster-power-loss directory-loss sync-error"},
+		{"a system that relies on its replicas", "target: {kind: kafka, nodes: 3}", WorldProcess, true, "clog disk-write-short kill partition power-loss", "cluster-power-loss directory-loss sync-error"},
 		{"a system with known defects", "target: {kind: beanstalkd}", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", ""},
 		{"a single replica of a system that relies on several", "target: {kind: kafka}", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", ""},
 		{"a setting that its vendor warns of", "target: {kind: redis, settings: {appendfsync: everysec}}", WorldProcess, true, "disk-full disk-write-short fsync-error kill power-loss", ""},

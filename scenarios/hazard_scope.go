@@ -28,7 +28,7 @@ func (p Plan) HazardScope(world string) checker.HazardScope {
 	for _, h := range hazards.All() {
 		limit := site.limitOf(h, setup)
 		switch {
-		case h.Needs.Applies != nil && !h.Needs.Applies(setup):
+		case h.Needs.Replicas && setup.Independent, h.Needs.Applies != nil && !h.Needs.Applies(setup):
 			scope.Inapplicable = append(scope.Inapplicable, h.Name)
 		case limit != "":
 			scope.Limits[h.Name] = limit
@@ -61,6 +61,7 @@ func (p Plan) hazardSetup() hazards.Setup {
 		NoFailover:    p.whyNoFailover(),
 		NoCuts:        whyNot("", target.PeerLinks),
 		NoLeader:      whyNot("", target.Leader),
+		NoMajority:    t.WhyNoFailover(),
 		NoForgetting:  whyNot(p.Workload.Client, target.Forget),
 		NoReplicaRead: whyNoReplicaRead(t, p.Workload),
 

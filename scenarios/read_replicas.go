@@ -14,7 +14,7 @@ const readReplicasKey = "phases.read_replicas"
 func readReplicasKeys() []form.Key {
 	return []form.Key{{
 		Path: readReplicasKey, Shape: form.Choice, Choices: []string{"off", "on"},
-		About: "Whether the run leaves a backlog after the faults, and reads it on each replica before the drain. A replica that is up to date and lacks an acknowledged, unfinished message violates no-data-loss. The default is on with faults: hazards, and otherwise off. It has no effect on a single broker.",
+		About: "Whether the run leaves a backlog after the faults, and reads it on each replica before the drain. A replica that is up to date and lacks an acknowledged, unfinished message violates no-data-loss. The default is on with faults: hazards or a listed episode with a stale broker, and otherwise off. The replicas are then also read after each such episode. It has no effect on a single broker.",
 	}}
 }
 
@@ -23,7 +23,7 @@ func (s Scenario) asksToReadReplicas() bool {
 	if s.hasKey(readReplicasKey) {
 		return s.file.Text(readReplicasKey) == "on"
 	}
-	return s.hasHazardFaults()
+	return s.hasHazardFaults() || s.listsRepair()
 }
 
 // whyNoReplicaRead returns a clause that says why the replicas of a cluster cannot be read, or "".

@@ -48,15 +48,16 @@ func redeploySteps(p Plan) (sizes []int) {
 	return sizes
 }
 
-func TestEverySeedOfAProjectRedeploysAllBrokersAndEverySecondAlsoOneAtATime(t *testing.T) {
-	for seed := uint64(1); seed <= 4; seed++ {
+func TestEverySeedOfAProjectRedeploysAllBrokersAndSomeAlsoOneAtATime(t *testing.T) {
+	var steps []string
+	for seed := uint64(1); seed <= 6; seed++ {
 		p, err := planOfProject(t, "faults: hazards", seed)
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := map[uint64]string{1: "[3]", 0: "[1 1 1 3]"}[seed%2]
-		if got := fmt.Sprint(redeploySteps(p)); got != want || !p.HazardScope(WorldDocker).Project {
-			t.Errorf("seed %d redeploys %s brokers, want %s", seed, got, want)
+		steps = append(steps, fmt.Sprint(redeploySteps(p)))
+		if !slices.Contains(redeploySteps(p), 3) || !p.HazardScope(WorldDocker).Project {
+			t.Errorf("seed %d redeploys %v brokers, want all at once", seed, redeploySteps(p))
 		}
 		first := func(blow faults.Kind) int {
 			return slices.IndexFunc(p.Episodes, func(e Episode) bool { return e.Blow == blow })
@@ -64,6 +65,9 @@ func TestEverySeedOfAProjectRedeploysAllBrokersAndEverySecondAlsoOneAtATime(t *t
 		if first(faults.Redeploy) < max(first(faults.Kill), first(faults.Stop)) {
 			t.Errorf("seed %d would blame the redeploy for what a kill or a stop loses", seed)
 		}
+	}
+	if !slices.Contains(steps, "[1 1 1 3]") {
+		t.Errorf("no seed redeploys one broker at a time: %v", steps)
 	}
 }
 

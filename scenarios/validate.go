@@ -94,6 +94,9 @@ func (p Plan) checkFault(f faults.Fault) error {
 		processes = append(processes, selectors(p.Target, false)...)
 		processes = append(processes, selectors(p.Target, true)...)
 	}
+	if clustered(p.Target) && f.Episode != 0 {
+		processes = append(processes, faults.ChannelLeader, faults.Source, faults.Third)
+	}
 	if slices.ContainsFunc(p.Faults, faults.Fault.AtFilePoint) {
 		processes = append(processes, callerSelectors(p.Target)...)
 	}

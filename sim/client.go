@@ -134,6 +134,8 @@ func (c *client) handle(now int64, in *input) {
 		c.report(now, workload.Event{Kind: workload.EvRush, Count: int(in.event.A)})
 	case evRushLong:
 		c.report(now, workload.Event{Kind: workload.EvRushLong, Count: int(in.event.A)})
+	case evPace:
+		c.report(now, workload.Event{Kind: workload.EventKind(in.event.A)})
 	case evFlood:
 		c.report(now, workload.Event{Kind: workload.EvFlood, Count: int(in.event.A), MostLarge: mostLarge})
 	case evDrain:

@@ -12,6 +12,7 @@ import (
 	"pestle/internal/runnote"
 	"pestle/run"
 	"pestle/scenarios"
+	"pestle/workload"
 )
 
 const (
@@ -31,6 +32,7 @@ type host struct {
 	adminTasks    []adminTask
 	waited        [step.PointCount]bool
 	active        []faults.Fault // faults with a duration that are currently injected
+	received      map[int]int64  // by fault; see countReceived
 	lastAdminOp   int64          // time of the last admin operation; 0 if none
 
 	replicaReading *replicaReading // nil unless the replicas are being read
@@ -133,6 +135,14 @@ func (w *world) execute(now int64, e *run.Effect) {
 		p.post(now+minCallLatency, evRushLong, uint64(e.Count))
 	case run.Flood:
 		p.post(now+minCallLatency, evFlood, uint64(e.Count))
+	case run.Postpone:
+		p.post(now+minCallLatency, evPace, uint64(workload.EvPostpone))
+	case run.Resume:
+		p.post(now+minCallLatency, evPace, uint64(workload.EvResume))
+	case run.Probe:
+		p.post(now+minCallLatency, evPace, uint64(workload.EvProbe))
+	case run.MoveLeader:
+		w.moveLeader(now, w.brokerOf(p))
 	case run.ReadReplicas:
 		w.readReplicas(now, e.Channels)
 	case run.Impose:

@@ -96,6 +96,8 @@ func httpRequestOf(r step.Request) *simhttp.Request {
 		target = manage("unpause")
 	case step.ReqDrain:
 		target = fmt.Sprintf("/cluster/drain?node=%d&undo=%t", r.Node, r.Undo)
+	case step.ReqTransfer:
+		target = fmt.Sprintf("/cluster/transfer?node=%d&group=all", r.Node)
 	case step.ReqAdd:
 		target = fmt.Sprintf("/cluster/add?node=%d&address=%s", r.Node, r.Address+peerPort)
 	case step.ReqRemove:

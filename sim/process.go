@@ -93,6 +93,7 @@ const (
 	evRush      // a producer must send up to A extra messages
 	evRushLong  // the same, with long messages
 	evFlood     // the same, at full speed and with some large messages
+	evPace      // a producer must change its retries, as the workload.EventKind A says
 )
 
 const never = int64(1<<63 - 1)

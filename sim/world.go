@@ -109,6 +109,8 @@ func newWorld(o Options, source *raftRandom) (*world, error) {
 	w.net.Felt = func(ref int, from, to network.Host) {
 		w.faultTookEffect(ref, w.processes[from].name, w.processes[to].name)
 	}
+	w.received = map[int]int64{}
+	w.net.Narrowed = w.countReceived
 	w.connectPeers()
 	w.watch = &watch{Watch: invariant.New(), remains: o.remains}
 	stream := 1 // next history stream; stream 0 belongs to the harness

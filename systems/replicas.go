@@ -37,3 +37,11 @@ type StoredMessage struct {
 	Body     string // body of a message that has no ID
 	Position string // as a producer was told it; "" if the system has no positions
 }
+
+// LeaderMover is a System that makes a given broker the leader on request. A target.Kind with
+// MovesLeaders needs such a system.
+type LeaderMover interface {
+	// MoveLeader asks once that a broker leads a topic, and the consumers of its channels if they have
+	// leaders of their own. The harness repeats the call until a status poll shows that broker as the leader.
+	MoveLeader(ctx context.Context, to Node, topic string, channels []string) error
+}

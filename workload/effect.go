@@ -47,6 +47,10 @@ const (
 
 	EvRushLong // producer: like EvRush, with payloads of LongSize
 	EvFlood    // producer: start up to Count extra messages as fast as it may, and make some as large as the target accepts
+
+	EvPostpone // producer: keep back the retries of the next few sends that get no answer
+	EvResume   // producer: make those retries now
+	EvProbe    // producer: have one message open at a time, until a later send is acknowledged
 )
 
 // Event is an input to a Producer or Consumer.

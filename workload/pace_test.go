@@ -2,6 +2,7 @@ package workload
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 )
 
@@ -36,6 +37,52 @@ func TestAProducerChangesItsPaceOnRequest(t *testing.T) {
 		}
 		if sends != step.sends {
 			t.Fatalf("step %d: %d sends, want %d", i, sends, step.sends)
+		}
+	}
+}
+
+func TestAProducerChangesItsRetriesOnRequest(t *testing.T) {
+	outcome := func(kind EventKind, counter uint64, try int) Event {
+		return Event{Kind: kind, ID: ID{1, counter}, Try: try}
+	}
+	type step struct {
+		at    int64
+		event Event
+		sends string
+	}
+	timer := Event{Kind: EvTimer}
+	for name, steps := range map[string][]step{
+		"a send without an answer waits, and does not hold up others": {
+			{1, Event{Kind: EvPostpone}, ""}, {2, outcome(EvUnknown, 1, 1), ""},
+			{100, timer, "2"}, {200, timer, "3"}, {300, timer, ""},
+			{301, Event{Kind: EvResume}, "1"},
+			{302, outcome(EvUnknown, 1, 2), ""}, {402, timer, "1"},
+		},
+		"a refused send does not wait": {{1, Event{Kind: EvPostpone}, ""}, {2, outcome(EvFail, 1, 1), ""}, {52, timer, "1"}},
+		"the drain does not wait":      {{1, Event{Kind: EvPostpone}, ""}, {2, outcome(EvUnknown, 1, 1), ""}, {3, Event{Kind: EvDrain}, "1"}},
+		"one message probes until a later send succeeds": {
+			{1, Event{Kind: EvProbe}, ""}, {100, timer, ""},
+			{110, outcome(EvAck, 1, 1), "2"}, {300, timer, ""},
+			{310, outcome(EvAck, 2, 1), "3"}, {410, timer, "4"},
+		},
+	} {
+		p, err := NewProducer(producerConfig(), Resume{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.Step(0, Event{Kind: EvStart}, new(Effects))
+		for _, s := range steps {
+			var fx Effects
+			p.Step(s.at*ms, s.event, &fx)
+			sends := ""
+			for _, e := range fx.List {
+				for _, send := range e.Sends {
+					sends += strconv.FormatUint(send.ID.Counter, 10)
+				}
+			}
+			if sends != s.sends {
+				t.Errorf("%s: at %d ms it sends %q, want %q", name, s.at, sends, s.sends)
+			}
 		}
 	}
 }

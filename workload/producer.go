@@ -78,6 +78,7 @@ type Producer struct {
 	silent    silence
 	holding   bool // between EvHold and EvRelease
 	extra     extra
+	pace      pace
 	malformed malformedSends
 	phase     producerPhase
 	pause     int64 // current backoff between attempts to send the end-of-run marker
@@ -101,6 +102,7 @@ type outgoing struct {
 	id      ID
 	try     int // number of the latest attempt
 	sending bool
+	sentAt  int64 // time of the latest attempt
 	retryAt int64 // time of the next attempt; valid only if sending is false
 	body    []byte
 	sum     string
@@ -109,6 +111,7 @@ type outgoing struct {
 	batch   uint64 // number of the first message in this message's batch
 
 	probesLimit bool // it may exceed the target's size limit, and is not tried again
+	postponed   bool // its retry waits for EvResume, and it does not count as pending meanwhile
 
 	awaitsCopy bool    // it is to be sent again, whatever the response
 	withheld   []Event // the responses that have come meanwhile
@@ -187,6 +190,8 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 		p.holding, p.extra.left = false, 0
 	case EvRush, EvRushLong, EvFlood:
 		p.extra.kind, p.extra.left, p.extra.mostLarge = e.Kind, e.Count, e.MostLarge
+	case EvPostpone, EvResume, EvProbe:
+		p.changePace(now, e.Kind)
 	case EvCredit:
 		p.credit = e.Count
 	case EvMalformed:
@@ -201,6 +206,7 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 		p.skip(now, e.Count, fx)
 	case EvDrain:
 		p.sendSecondCopies(now, fx)
+		p.resumeRetries(now)
 		if p.phase == producing {
 			p.phase = draining
 		}
@@ -327,7 +333,8 @@ func (p *Producer) startNext(now int64, fx *Effects) {
 func (p *Producer) pendingPublishes() int {
 	n := 0
 	for i, m := range p.open {
-		if i == 0 || m.batch != p.open[i-1].batch {
+		beginsPublish := i == 0 || m.batch != p.open[i-1].batch
+		if beginsPublish && !m.postponed {
 			n++
 		}
 	}
@@ -354,7 +361,7 @@ func (p *Producer) send(now int64, batch []*outgoing, fx *Effects) {
 	}
 	for _, m := range batch {
 		m.try++
-		m.sending = true
+		m.sending, m.sentAt, m.postponed = true, now, false
 		fx.add(Effect{Kind: FxState, Line: ProducerLine{ID: m.id}.AppendTo(nil)})
 		p.recorder.write(now, history.Event{Ev: history.Attempt, ID: m.id.String(), Try: m.try,
 			Topic: p.cfg.Topic, Size: m.size, Sum: m.sum, Defer: m.delay, Batch: number}, fx)
@@ -399,6 +406,9 @@ func (p *Producer) handleOutcome(now int64, e Event, fx *Effects) {
 	if waits {
 		m.sending = false
 	}
+	if waits && e.Kind == EvAck && m.sentAt > p.pace.probesFrom {
+		p.pace.probesFrom = 0
+	}
 	switch {
 	case p.acked.Has(e.ID.Counter):
 		p.completeAcked(now, e.ID, m, fx)
@@ -413,7 +423,7 @@ func (p *Producer) handleOutcome(now int64, e Event, fx *Effects) {
 	case p.phase == stopping || m.try >= p.cfg.Tries:
 		p.giveUp(now, m, fx)
 	default:
-		m.retryAt = now + p.retryPause(m.try)
+		p.scheduleRetry(now, m, e.Kind)
 	}
 }
 

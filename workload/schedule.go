@@ -66,5 +66,5 @@ func (p *Producer) skipExcluded() {
 
 // mayStartOnSchedule reports whether the producer starts its next message when that is due.
 func (p *Producer) mayStartOnSchedule() bool {
-	return p.phase == producing && !p.cfg.OnRequest && !p.holding && p.pendingPublishes() < p.cfg.Pending
+	return p.phase == producing && !p.cfg.OnRequest && !p.holding && p.pendingPublishes() < p.mostPending()
 }

@@ -193,6 +193,10 @@ func episodeEdits() []episodeEdit {
 }
 
 func dropImpairment(e *scenarios.Episode) {
+	if e.Repairs() { // the repair stays, and its main fault goes
+		e.Blow, e.Victim, e.Moment, e.Details.Model = faults.None, "", faults.InRepair, ""
+		return
+	}
 	if e.Impairment == "" || e.Blow == faults.None {
 		return
 	}
@@ -203,7 +207,8 @@ func dropImpairment(e *scenarios.Episode) {
 }
 
 func dropSecondBlow(e *scenarios.Episode) {
-	if e.Details.Again == "" {
+	if e.Details.Again == "" || e.Repairs() {
+		e.Details.Again = ""
 		return
 	}
 	e.Moment, e.Details.Again = "", "" // with an impairment, the default moment applies
@@ -222,7 +227,7 @@ func dropTears(e *scenarios.Episode) {
 // publishUntilPowerLoss makes a power loss follow a burst of acks. With fewer acks, a broker's periodic sync
 // can fall between the last one and the blow, and the run passes by chance.
 func publishUntilPowerLoss(e *scenarios.Episode) {
-	if e.Blow.Spec().CutsPower && e.Queue != faults.Large {
+	if e.Blow.Spec().CutsPower && e.Queue != faults.Large && !e.Repairs() {
 		e.Queue = faults.Publishing
 	}
 }

@@ -2,6 +2,7 @@ package stored
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"pestle/campaign/result"
@@ -36,5 +37,15 @@ func TestAnOldLimitStaysOnlyIfNoScenarioCanLiftIt(t *testing.T) {
 	power := byName["power-loss"]
 	if power.Limit != "" || power.Needs != checker.NeedsRoot || byName["partition"].Limit == "" || byName["read-error"].Needs != checker.NeedsEpisodes {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAnOldClusterHasNotTestedTheLaterHazardsOfReplicas(t *testing.T) {
+	for known, want := range map[string]bool{"partition": true, "cluster-crash": false} {
+		list := upgradeHazards([]checker.Hazard{{Name: known, Tested: true, Needs: checker.NeedsSeeds}})
+		isUntested := func(h checker.Hazard) bool { return h.Name == "catch-up" && !h.Tested && h.Limit == "" }
+		if slices.ContainsFunc(list, isUntested) != want {
+			t.Errorf("a result with %s has %+v", known, list)
+		}
 	}
 }

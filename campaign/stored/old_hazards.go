@@ -11,20 +11,22 @@ import (
 // upgradeHazards returns the hazards of a run or a scenario as this release would list them. Earlier ones
 // lacked some hazards, and gave a limit to those that a scenario only failed to test.
 func upgradeHazards(list []checker.Hazard) []checker.Hazard {
-	isOld := len(list) > 0 && !slices.ContainsFunc(list, func(h checker.Hazard) bool { return h.Status != "" || h.Needs != "" })
-	if !isOld {
+	if len(list) == 0 {
 		return list
 	}
+	lacksNeeds := !slices.ContainsFunc(list, func(h checker.Hazard) bool { return h.Status != "" || h.Needs != "" })
+	hadReplicas := slices.ContainsFunc(list, func(h checker.Hazard) bool { return hazards.Find(h.Name).Needs.Replicas })
 	list = slices.Clone(list)
 	for i, h := range list {
-		if need := needInLimit(h.Limit); need != "" {
+		if need := needInLimit(h.Limit); lacksNeeds && need != "" {
 			list[i].Limit, list[i].Needs = "", need
 		}
 	}
 	for _, h := range hazards.All() {
-		appliesToEveryRun := !h.Needs.Cluster && !h.Needs.Project && h.Needs.Applies == nil
+		appliesToEveryRun := !h.Needs.SeveralBrokers() && !h.Needs.Project && h.Needs.Applies == nil
+		wouldBeListed := lacksNeeds && appliesToEveryRun || hadReplicas && h.Needs.Replicas
 		isListed := slices.ContainsFunc(list, func(listed checker.Hazard) bool { return listed.Name == h.Name })
-		if appliesToEveryRun && !isListed {
+		if wouldBeListed && !isListed {
 			list = checker.AddHazards(list, []checker.Hazard{{Name: h.Name, Needs: checker.NeedsEpisodes}})
 		}
 	}

@@ -29,6 +29,7 @@ type Network []*Pod
 type Effect struct {
 	Links    [][2]string // affected links, as (process, peer); an empty peer means any peer
 	Evidence string      // one-line human-readable summary
+	Received int64       // bytes that the fault has met on their way to its target
 }
 
 // Can returns why the agents cannot inject f, or "" if they can. All agents share one
@@ -105,6 +106,9 @@ func (n Network) collectHits(ctx context.Context, f faults.Fault, op Op) (Effect
 			}
 			if hits.Met(f.Kind) > 0 {
 				e.Links = append(e.Links, orders[i].link())
+			}
+			if orders[i].pod.Name == f.Target {
+				e.Received += hits.Bytes
 			}
 			all = all.And(hits)
 		}

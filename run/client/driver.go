@@ -30,6 +30,7 @@
 //   - "skip N": a producer gives up its next N messages without sending them.
 //   - "rush N", "rush-long N" and "flood N": a producer sends N extra messages; see workload.EvRush.
 //   - "hold": a consumer answers no further delivery until "release".
+//   - "postpone", "resume" and "probe": a producer changes its retries; see workload.EvPostpone.
 //   - "drain": send no new messages, resolve the pending ones, publish the sentinel and
 //     keep running. A consumer just continues.
 //   - "quit": shut down gracefully, as on SIGTERM.
@@ -210,22 +211,14 @@ func run(ctx context.Context, m workload.Machine, c workload.Client, b *clientFi
 					return fmt.Errorf("standard input: invalid body %.40q in a malformed command: must be 0, 1 or 2", argument)
 				}
 				pending = append(pending, workload.Event{Kind: workload.EvMalformed, Count: n})
-			case "twice":
-				pending = append(pending, workload.Event{Kind: workload.EvTwice})
-			case "first-copy":
-				pending = append(pending, workload.Event{Kind: workload.EvFirstCopy})
-			case "second-copy":
-				pending = append(pending, workload.Event{Kind: workload.EvSecondCopy})
-			case "hold":
-				pending = append(pending, workload.Event{Kind: workload.EvHold})
-			case "release":
-				pending = append(pending, workload.Event{Kind: workload.EvRelease})
-			case "drain":
-				pending = append(pending, workload.Event{Kind: workload.EvDrain})
 			case "quit":
 				c.Stop()
 			default:
-				return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, skip, rush, rush-long, flood, malformed, twice, first-copy, second-copy, hold, release, drain or quit", command)
+				kind, known := plainCommands[word]
+				if !known {
+					return fmt.Errorf("standard input: unknown command %.40q: must be hush, send, skip, rush, rush-long, flood, malformed, twice, first-copy, second-copy, hold, release, postpone, resume, probe, drain or quit", command)
+				}
+				pending = append(pending, workload.Event{Kind: kind})
 			}
 		case err := <-problems:
 			return err
@@ -254,4 +247,11 @@ func readCommands(control io.Reader) (<-chan string, <-chan error) {
 		problems <- ErrHarnessGone
 	}()
 	return commands, problems
+}
+
+// plainCommands gives the event of each command that has no argument.
+var plainCommands = map[string]workload.EventKind{
+	"twice": workload.EvTwice, "first-copy": workload.EvFirstCopy, "second-copy": workload.EvSecondCopy,
+	"hold": workload.EvHold, "release": workload.EvRelease, "drain": workload.EvDrain,
+	"postpone": workload.EvPostpone, "resume": workload.EvResume, "probe": workload.EvProbe,
 }

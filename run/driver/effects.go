@@ -87,6 +87,14 @@ func (l *runner) execute(e *run.Effect) {
 		l.check(l.Host.Tell(e.Process, "rush-long "+strconv.Itoa(e.Count)))
 	case run.Flood:
 		l.check(l.Host.Tell(e.Process, "flood "+strconv.Itoa(e.Count)))
+	case run.Postpone:
+		l.check(l.Host.Tell(e.Process, "postpone"))
+	case run.Resume:
+		l.check(l.Host.Tell(e.Process, "resume"))
+	case run.Probe:
+		l.check(l.Host.Tell(e.Process, "probe"))
+	case run.MoveLeader:
+		go l.moveLeader(l.node(e.Process))
 	case run.ReadReplicas:
 		go l.readReplicas(l.cluster.Members(), e.Channels)
 	case run.SeekLoss:
@@ -318,6 +326,9 @@ func (l *runner) handleActuation(a Actuation) {
 	case a.Edge == Looked:
 		for _, on := range a.On {
 			l.enqueue(run.Event{Kind: run.Touched, Ref: a.Ref, Process: on.Process, Peer: on.Peer, MetMessages: a.MetMessages, At: l.history.open[a.Ref]})
+		}
+		if f.MetersRepair() {
+			l.enqueue(run.Event{Kind: run.Received, Ref: a.Ref, Bytes: a.Received})
 		}
 		l.history.settle(a.Ref, a.At)
 	case a.Edge == Imposed:

@@ -133,6 +133,8 @@ type Actuation struct {
 	Err      error  // names the fault and why injecting or healing it failed; ends the run
 
 	MetMessages bool // with On: the fault has failed a call on a file that holds messages
+
+	Received int64 // in a progress report: bytes that a network fault has met on their way to its target
 }
 
 // ErrNoEffect is the Err of an Actuation if the host did not inject a fault because it

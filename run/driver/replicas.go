@@ -33,3 +33,15 @@ func (l *runner) readReplicas(members []systems.Node, channels []string) {
 		result.Replicas = append(result.Replicas, replica)
 	}
 }
+
+// moveLeader asks the system once to make a broker the leader. A failure shows in the next status poll.
+func (l *runner) moveLeader(to systems.Node) {
+	defer l.post(func() { l.enqueue(run.Event{Kind: run.LeaderMoved}) })
+	mover, moves := l.system.(systems.LeaderMover)
+	if !moves {
+		return
+	}
+	ctx, cancel := wait.WithTimeout(l.ctx, attemptWithin)
+	defer cancel()
+	_ = mover.MoveLeader(ctx, to, l.Plan.Workload.Topic, l.Plan.Workload.Channels())
+}

@@ -81,7 +81,7 @@ func (d *Dispatcher) sample(by Injector, f faults.Fault) {
 	defer cancel()
 	at := stream.Now()
 	if effect, err := by.Sample(ctx, f); err == nil {
-		d.Report(driver.Actuation{Ref: f.Ref, On: effect.On, MetMessages: effect.MetMessages, At: at})
+		d.Report(driver.Actuation{Ref: f.Ref, On: effect.On, MetMessages: effect.MetMessages, Received: effect.Received, At: at})
 	}
 }
 

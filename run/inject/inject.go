@@ -44,6 +44,8 @@ type Effect struct {
 	Evidence string        // one line for the fault log, such as a packet count
 
 	MetMessages bool // the fault has failed a call on a file that holds messages
+
+	Received int64 // bytes that a network fault has met on their way to its target
 }
 
 // OnTarget returns f's target process as a value for Effect.On, or nil if tookEffect is false.

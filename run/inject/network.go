@@ -28,5 +28,5 @@ func (n Network) Heal(ctx context.Context, f faults.Fault) (Effect, error) {
 }
 
 func fromAgents(e agent.Effect, err error) (Effect, error) {
-	return Effect{On: driver.Links(e.Links), Evidence: e.Evidence}, err
+	return Effect{On: driver.Links(e.Links), Evidence: e.Evidence, Received: e.Received}, err
 }

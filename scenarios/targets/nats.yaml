@@ -60,9 +60,8 @@ omits:
     reason: The servers are stopped gracefully after the stream has grown, because a kill at that point can destroy the stream on NATS 2.15.4 (nats-scale-up-kill).
     restores: {faults.grown.kind: kill}
   - name: leader-in-long-partition
-    reason: The long partition and the episodes do not cut off the leader, and a graceful restart follows the last partition, because NATS 2.15.4 can take over a minute to bring back a leader that was cut off (nats-stuck-catchup).
-    restores: {faults.long.target: leader, faults.snapshots.chance: 0%}
-    episodes: [partition]
+    reason: The long partition does not cut off the leader, because NATS 2.15.4 can take over a minute to bring back a leader that was cut off (nats-stuck-catchup).
+    restores: {faults.long.target: leader}
   - name: slow-disk
     reason: No disk is slow or stuck, because a server then syncs too slowly to catch up on a busy machine.
     restores: {faults.slow.chance: 100%, faults.stuck.chance: 100%}
@@ -209,15 +208,6 @@ faults:
   - {group: streams, name: in-snapshot, kind: kill, target: broker, chance: 99.9%, for: 100ms, after: {point: "rename snapshots/snap.*", count: 1..3, process: any}}
   - {group: streams, name: torn-snapshot, kind: disk-write-short, target: broker, chance: 99.9%, for: 3s, after: {point: "write snapshots/snap.*", process: any}}
   - {name: after-torn-snapshot, kind: kill, target: same, for: 100ms, after: {fault: torn-snapshot, delay: 2s}}
-
-  # These test the hazard partition, which the episodes leave out. An earlier group may have damaged
-  # or removed a broker, so they are optional. A restart returns each producer to a broker of its
-  # own, so that the leader has one.
-  - {name: spread, kind: stop, target: producer-1, chance: 99.9%, for: 100ms, when: last}
-  - {kind: stop, target: producer-2, for: 100ms, after: {fault: spread}}
-  - {kind: stop, target: producer-3, for: 100ms, after: {fault: spread}}
-  - {kind: partition, target: leader, shape: minority, for: 15s, after: {fault: spread, delay: 6s}}
-  - {name: snapshots, kind: stop, target: brokers, for: 100ms, after: {fault: spread, delay: 23s}}
 
   # See omits.
   - {name: slow, kind: disk-slow, target: broker, chance: 0%, for: 1s..4s, factor: 2..10}

@@ -93,7 +93,7 @@ func natsBugs() []signature {
 		evidence: func(s sighting) bool { return s.loggedBy("catchup aborted, no leader") >= 3 },
 	}, {
 		Bug:    Bug{"nats-stuck-catchup", "a former leader does not catch up for about a minute", "", "nats"},
-		system: "nats", since: "2.12.2", trigger: []step{{kinds: "partition"}}, causes: "consumer-progress admin-calls/replica-never-caught-up" + notReady, within: 2 * time.Minute,
+		system: "nats", since: "2.12.2", trigger: []step{{kinds: "partition disk-write-short disk-full"}}, causes: "consumer-progress admin-calls/replica-never-caught-up" + notReady, within: 2 * time.Minute,
 		evidence: func(s sighting) bool { // a healthy server logs this once or twice
 			return strings.Count(s.Logs[s.last().Target], "Expected first catchup entry to be a snapshot and peerstate") >= 10
 		},

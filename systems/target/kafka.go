@@ -69,6 +69,7 @@ func kafka() Kind {
 			{Name: "preferred-election", About: "makes the first replica of each partition its leader, in the workload's topic and the internal topics", Cluster: true},
 			{Name: "add-partition", About: "adds a partition to the workload's topic; the consumer groups share it out, but the producers do not use it"},
 		},
+		MovesLeaders: true,
 		Can: []Capability{
 			Batch, Credit, LateSubscriber, LateChannel, Leader, MetadataLeader, PeerLinks,
 			TopicAdmin, Reassign, ReassignInternal, SetReplicas, Resize, Replace, Upgrade, FinishUpgrade, Values, ManyTopics, ReplicaRead,

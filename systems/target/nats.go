@@ -86,6 +86,7 @@ func nats() Kind {
 			Replace, Resize, Upgrade, TopicAdmin, Reassign, SetReplicas, Values, ManyTopics, ReplicaRead,
 		},
 		ReadMovesLeaders: true,
+		MovesLeaders:     true,
 		Cannot: clientLibraryLimits().
 			and("a stream cannot delay the delivery of a message", Defer).
 			and("Pestle's client for this system publishes one message at a time", Batch).

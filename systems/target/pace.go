@@ -22,6 +22,12 @@ func (t Target) TypicalRecovery() int64 {
 	return cmp.Or(seconds, usualSeconds) * second
 }
 
+// MovesLeaders reports whether the target makes a given broker the leader on request.
+func (t Target) MovesLeaders() bool {
+	k, _ := Find(t.Kind) // a described system does not
+	return k.MovesLeaders
+}
+
 // SlowElection returns the earliest and the latest time, in ns, at which the brokers notice a silent peer, if
 // that can take longer than a usual election, and otherwise zeros. Classic queues wait for Erlang's
 // net_ticktime of a minute, and for the next of its four ticks.

@@ -19,6 +19,7 @@ func pestle() Kind {
 		Durability:         []string{"fsync", "memory"},
 		Clients:            []string{goNSQ, OverHTTP, GoLibrary},
 		ReadsUnreadChannel: true,
+		MovesLeaders:       true,
 		Can:                append(nsqProtocol(), Ephemeral, Maintenance, Tuning, OtherUsers, Leader, MetadataLeader, PeerLinks, Wipe, Replace, Resize, Upgrade, FeatureLevels, FinishUpgrade, TopicAdmin, ReplicaRead),
 		Cannot:             Reasons{Values: "the broker does not compact topics by key", ManyTopics: "the feature drawn-topics does that for Pestle's own broker"}.and("every broker holds a replica of every topic", Reassign, ReassignInternal, SetReplicas),
 	}

@@ -225,6 +225,8 @@ type Kind struct {
 
 	// ReadMovesLeaders says that the capability ReplicaRead makes each replica the leader in turn.
 	ReadMovesLeaders bool
+	// MovesLeaders says that the system makes a given broker the leader on request.
+	MovesLeaders bool
 	// ReadsUnreadChannel says that the system removes finished messages, and that a run may keep them
 	// for the capability ReplicaRead in a channel that nobody reads.
 	ReadsUnreadChannel bool

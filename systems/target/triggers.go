@@ -115,8 +115,8 @@ func natsTriggers() []Trigger {
 		Bug: "nats-stuck-catchup", Reason: "The listed partitions are left out, because NATS can take over a minute to bring back a leader that was cut off.",
 		Faults: "partition", concerns: catchesUpLate,
 	}, {
-		Bug: "nats-stuck-catchup", Reason: "The deadlines for deliveries and for a server's readiness do not run for 2 minutes after an episode with a partition, because NATS can take over a minute to bring back a leader that was cut off.",
-		Stall:    &faults.Stall{After: []faults.Kind{faults.Partition}, On: faults.Broker, Lasts: 2 * minute, Delays: []string{faults.DelaysDeliveries, faults.DelaysStarts}},
+		Bug: "nats-stuck-catchup", Reason: "The deadlines for deliveries and for a server's readiness do not run for 2 minutes after an episode with a partition or failing writes, because NATS can take over a minute to bring back a leader whose entries were not replicated.",
+		Stall:    &faults.Stall{After: []faults.Kind{faults.Partition, faults.DiskWriteShort, faults.DiskFull}, On: faults.Broker, Lasts: 2 * minute, Delays: []string{faults.DelaysDeliveries, faults.DelaysStarts}},
 		concerns: catchesUpLate,
 	}, {
 		Bug: "nats-unreadable-key", Reason: "The key file of a block can always be read, because NATS otherwise replaces it and loses the block.",

@@ -1573,6 +1573,17 @@
     While node 3 follows, it marks new messages as unusable. Nothing shows until it leads, and then
     it never delivers them.
 
+- name: former-leader-discards-what-replaces-its-tail
+  class: replication
+  does: >-
+    A node whose unreplicated entries are overwritten marks the messages that take their place as unusable.
+    If it leads again, it never delivers them.
+
+- name: returning-leader-skips-the-backlog
+  class: replication
+  does: >-
+    A node that leads for the second time since its start takes all stored messages for delivered.
+
 - name: only-preferred-node-leads
   class: liveness
   does: >-

@@ -107,6 +107,18 @@ var rows = []row{
 		hazard: "replica-read", nodes: 3, own: planted("follower-discards-messages"),
 	},
 	{
+		name: "keeps-diverged-tail", group: "replication", about: "A former leader discards the messages that replace its unreplicated entries.",
+		hazard: "diverged-log", nodes: 3, own: planted("former-leader-discards-what-replaces-its-tail"),
+	},
+	{
+		name: "catches-up-with-gaps", group: "replication", about: "A node that catches up from a snapshot skips a message between two pieces.",
+		hazard: "catch-up", nodes: 3, own: planted("message-between-pieces-skipped"),
+	},
+	{
+		name: "returns-with-old-state", group: "replication", about: "A node that leads again skips the messages that wait.",
+		hazard: "leader-return", nodes: 3, own: planted("returning-leader-skips-the-backlog"),
+	},
+	{
 		name: "no-redelivery", group: "delivery", about: "What a dead consumer held comes back only after a restart.",
 		hazard: "redelivery", nodes: 1, tiny: tiny("keeps-abandoned-messages"), own: planted("dead-consumer-keeps-messages"),
 	},

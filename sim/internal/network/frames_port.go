@@ -90,6 +90,7 @@ func (f *Frames) serve(now int64, p *port) {
 			s.piece = min(s.piece, max(packetSize, int(rate*pieceTime/second)))
 			took = int64(s.piece) * second / rate
 		}
+		s.link.countNarrowed(s.piece)
 		p.busy = true
 		f.add(now+took, evPieceLeft, s)
 	}

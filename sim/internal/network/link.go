@@ -48,6 +48,7 @@ type link struct {
 	state          Condition // combined effect of all faults on this link
 	pendingEffects effectSet // kinds of injected disturbance (loss, delay, ...) that no packet has met yet
 	onEffect       func(ref int, from, to Host)
+	onNarrowed     func(to Host, bytes int)
 	onTimed        func(from, to Host, took int64)
 }
 
@@ -58,7 +59,7 @@ type injectedCondition struct {
 }
 
 func newLink(n *Network, from, to Host) *link {
-	l := &link{from: from, to: to, onEffect: n.Felt, onTimed: n.Timed, stream: random.New(n.seed, "link",
+	l := &link{from: from, to: to, onEffect: n.Felt, onNarrowed: n.Narrowed, onTimed: n.Timed, stream: random.New(n.seed, "link",
 		strconv.FormatUint(uint64(from), 10), strconv.FormatUint(uint64(to), 10))}
 	if l.stream.Permille(n.profile.AsymmetryPermille) {
 		l.extra = l.stream.Between(0, n.profile.MaxAsymmetry)
@@ -130,6 +131,13 @@ func (l *link) arrival(now int64, size int, p *Profile) int64 {
 	return at
 }
 
+// countNarrowed reports bytes that begin to cross the link, if a fault limits its bandwidth.
+func (l *link) countNarrowed(bytes int) {
+	if l.state.BytesPerSecond > 0 && l.onNarrowed != nil {
+		l.onNarrowed(l.to, bytes)
+	}
+}
+
 // departure returns the time at which a packet's last byte leaves the sender. The packet
 // waits for earlier packets, and for the end of any fault that holds traffic back.
 func (l *link) departure(now int64, size int, p *Profile) int64 {
@@ -140,6 +148,7 @@ func (l *link) departure(now int64, size int, p *Profile) int64 {
 			l.markEffective(narrowing)
 		}
 	}
+	l.countNarrowed(size)
 	at := max(now, l.free, l.state.HeldUntil)
 	if at > max(now, l.free) {
 		l.markEffective(holding)

@@ -58,6 +58,9 @@ type Network struct {
 	// Felt, if not nil, is called the first time that the fault numbered ref affects a
 	// packet on a directed link. Set it before the first connection.
 	Felt func(ref int, from, to Host)
+	// Narrowed, if not nil, is called with the bytes that begin to cross a link whose bandwidth a fault
+	// limits. Set it before the first connection.
+	Narrowed func(to Host, bytes int)
 	// Timed, if not nil, is called with the time in ns that each packet takes on a link without a
 	// fault, or with Lost. Set it before the first connection.
 	Timed func(from, to Host, took int64)

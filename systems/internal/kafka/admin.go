@@ -155,7 +155,8 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 			answers <- a
 		}()
 	}
-	survey := history.Survey{Left: s.groupLag(ctx, nodes, topic)}
+	var survey history.Survey
+	survey.Left, survey.Channels = s.surveyGroups(ctx, nodes, topic)
 	leads, controls := map[string]int{}, map[string]int{}
 	self := map[string]bool{}
 	for range nodes {
@@ -178,9 +179,9 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 	return survey
 }
 
-// groupLag returns the number of unfinished messages of each consumer group, or nil if any
-// query fails.
-func (s *System) groupLag(ctx context.Context, nodes []systems.Node, topic string) map[string]int64 {
+// surveyGroups returns the number of unfinished messages of each consumer group, and the node that
+// coordinates it. Both are nil if any query fails.
+func (s *System) surveyGroups(ctx context.Context, nodes []systems.Node, topic string) (left map[string]int64, coordinators map[string]string) {
 	s.mu.Lock()
 	if s.client == nil {
 		var list []string
@@ -192,7 +193,7 @@ func (s *System) groupLag(ctx context.Context, nodes []systems.Node, topic strin
 	s.mu.Unlock()
 	partitions, err := s.countPartitions(ctx, nodes, topic)
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 	var ends []kafka.OffsetRequest
 	var numbers []int
@@ -204,42 +205,49 @@ func (s *System) groupLag(ctx context.Context, nodes []systems.Node, topic strin
 	}
 	log, err := s.client.ListOffsets(ctx, &kafka.ListOffsetsRequest{Topics: map[string][]kafka.OffsetRequest{topic: ends}})
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 	groups, err := s.client.ListGroups(ctx, &kafka.ListGroupsRequest{})
 	if err != nil || groups.Error != nil {
-		return nil
+		return nil, nil
 	}
-	left := map[string]int64{}
+	m, _, err := s.describeAny(ctx, nodes)
+	if err != nil {
+		return nil, nil
+	}
+	left, coordinators = map[string]int64{}, map[string]string{}
 	for _, g := range groups.Groups {
 		channel, ours := s.channelOf(topic, g.GroupID)
 		if !ours {
 			continue
 		}
-		if g.ProtocolType == shareProtocol {
-			m, _, err := s.describeAny(ctx, nodes)
-			if err == nil {
-				left[channel], err = shareLag(ctx, s.direct(), m.addressOf(int32(g.Coordinator)), g.GroupID, topic, log.Topics[topic])
+		coordinator := m.addressOf(int32(g.Coordinator))
+		for _, n := range nodes {
+			if n.Advertised() == coordinator {
+				coordinators[channel] = n.Name
 			}
+		}
+		if g.ProtocolType == shareProtocol {
+			left[channel], err = shareLag(ctx, s.direct(), coordinator, g.GroupID, topic, log.Topics[topic])
 			if err != nil {
-				return nil
+				return nil, nil
 			}
 			continue
 		}
 		committed, err := s.client.OffsetFetch(ctx, &kafka.OffsetFetchRequest{GroupID: g.GroupID, Topics: map[string][]int{topic: numbers}})
 		if err != nil || committed.Error != nil {
-			return nil
+			return nil, nil
 		}
 		left[channel] = 0
 		for _, end := range log.Topics[topic] {
 			i := slices.IndexFunc(committed.Topics[topic], func(p kafka.OffsetFetchPartition) bool { return p.Partition == end.Partition })
 			if end.Error != nil || i < 0 || committed.Topics[topic][i].Error != nil {
-				return nil
+				return nil, nil
 			}
 			left[channel] += max(0, end.LastOffset-max(0, end.FirstOffset, committed.Topics[topic][i].CommittedOffset))
 		}
 	}
-	return left
+	return left, coordinators
 }
 
 // countPartitions returns the number of partitions that a topic has now, by the first node that knows it.

@@ -125,7 +125,8 @@ func TestNewerGroupsResumeAfterTheirFinishedMessages(t *testing.T) {
 				c := connect(t, s, nodes, fmt.Sprint("consumer-a-", counter), "a")
 				c.take(counter)
 				until(t, "the group has no backlog", func() error {
-					if left, known := s.groupLag(t.Context(), nodes, "orders")["a"]; !known || left > 0 {
+					lags, _ := s.surveyGroups(t.Context(), nodes, "orders")
+					if left, known := lags["a"]; !known || left > 0 {
 						return fmt.Errorf("%d messages are left (known: %v)", left, known)
 					}
 					return nil

@@ -127,12 +127,7 @@ func (r *rotation) step(ctx context.Context) error {
 	if next < 0 {
 		return nil
 	}
-	subject := "STREAM.LEADER.STEPDOWN." + r.stream
-	err = call(ctx, r.js, subject, map[string]any{"placement": map[string]string{"preferred": info.Group.Peers[next].Name}}, nil)
-	if hasCode(err, jetstream.JSErrCodeBadRequest) { // before 2.11, the leader picks its successor at random
-		err = call(ctx, r.js, subject, nil, nil)
-	}
-	return err
+	return stepDown(ctx, r.js, "STREAM.LEADER.STEPDOWN."+r.stream, info.Group.Peers[next].Name)
 }
 
 // describe asks the stream's leader. Nobody answers during an election, so it gives up early.

@@ -210,8 +210,9 @@ func (s System) Survey(ctx context.Context, nodes []systems.Node, topic string) 
 	}
 	for name, c := range cluster.consumers(topic) {
 		if found.Left == nil {
-			found.Left = map[string]int64{}
+			found.Left, found.Channels = map[string]int64{}, map[string]string{}
 		}
+		found.Channels[name] = c.Group.Leader
 		found.Left[name] = c.Pending + c.Unacked + uncopied
 	}
 	return found

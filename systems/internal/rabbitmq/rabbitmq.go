@@ -527,7 +527,7 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 		if listInVHost(ctx, n, "queues", &queues) != nil {
 			continue
 		}
-		found.Left = map[string]int64{}
+		found.Left, found.Channels = map[string]int64{}, map[string]string{}
 		leader, depths := "", map[string]*int64{}
 		for _, q := range queues {
 			depths[q.Name] = q.Left
@@ -541,6 +541,7 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 				q.Leader = q.Node
 			}
 			leader = q.Leader
+			found.Channels[channel] = s.nodeName(ctx, nodes, leader)
 			if left, known := totalDepth(depths, s.channelQueues(topic, channel)); known && s.trustDepth(q.Name, left) {
 				found.Left[channel] = left
 			}

@@ -1,0 +1,107 @@
+//det:ring0
+
+package scenarios
+
+import (
+	"slices"
+	"strconv"
+
+	"pestle/faults"
+	"pestle/hazards"
+	"pestle/systems/target"
+)
+
+// This file chooses the parts of a repair. Each part is an axis of its own, whose values come in turn, so that
+// consecutive seeds soon have had them all.
+
+// repairSizes lists the numbers of long messages that a stale broker misses. The last is 10 MiB, beyond
+// which a leader commonly replaces its log with a snapshot.
+func repairSizes() []int { return []int{48, 128, 320} }
+
+// allowsRepairs reports whether an episode can make a broker stale while the others serve.
+func (x episodeSpace) allowsRepairs() bool {
+	canCut := x.seesLeader() && x.allowsImpairment(faults.Partitioned) && slices.Contains(x.injects, faults.Clog)
+	return canCut && x.target.WhyNoFailover() == "" && slices.Contains(x.groups, failoverGroup)
+}
+
+// cutsOffStaleLeader reports whether a repair can stand for a partition of the leader. It cannot if the side that
+// is cut off may notice that last, and acknowledge on its own only then.
+func (x episodeSpace) cutsOffStaleLeader() bool {
+	_, slowElection := x.target.SlowElection()
+	cutOff := Episode{Impairment: faults.StaleLeader, Details: EpisodeDetails{Error: faults.CutOff}}
+	return slowElection == 0 && x.allowsRepairs() && x.allowsRepair(cutOff)
+}
+
+// allowsRepair reports whether the world, the system and the scenario allow the parts that a repair has so far.
+func (x episodeSpace) allowsRepair(e Episode) bool {
+	allowsFault := func(kind faults.Kind) bool { return kind == "" || kind == faults.Partition || x.allowsBlow(kind) }
+	restartsSlowly := x.target.TypicalRecovery() > slowRestart
+	switch {
+	case !allowsFault(e.Blow), !allowsFault(faultOfAbsence(e.Details.Error)):
+	case e.Blow.Spec().CutsPower && x.reliesOnReplicas():
+	case e.Moment == faults.InSlowRepair && !x.allowsImpairment(faults.SlowDisk):
+	case e.Impairment == faults.StaleMetadataLeader && !x.has(target.MetadataLeader):
+	case e.Details.Again == faults.IsElected && restartsSlowly && x.target.MovesLeaders():
+	default:
+		return x.selects(e)
+	}
+	return false
+}
+
+// repairDraw is one repair of a seed.
+type repairDraw struct {
+	space episodeSpace
+	name  string // tells this repair from the others of its seed
+	turn  uint64 // grows by one with each seed
+	Episode
+	isPossible bool
+}
+
+// drawRepair returns a repair that meets a need. number tells it from the other repairs of the seed.
+func (x episodeSpace) drawRepair(need hazards.Repair, seed uint64, number int) (e Episode, found bool) {
+	d := &repairDraw{space: x, name: strconv.Itoa(number), turn: seed - 1, isPossible: x.allowsRepairs()}
+	d.Queue = faults.Waiting
+	blows, leads := repairBlows(), waysToLead()
+	if need.IsStruck {
+		blows = without(blows, faults.None)
+	}
+	if !x.target.MovesLeaders() {
+		leads = without(leads, faults.Leads)
+	}
+	if !need.Leads {
+		leads = append(leads, "")
+	}
+	drawAxis(d, "stale", &d.Impairment, orAll(need.Stale, faults.StaleBrokers()))
+	drawAxis(d, "absence", &d.Details.Error, orAll(need.Absences, faults.Absences()))
+	drawAxis(d, "size", &d.Details.Messages, repairSizes())
+	drawAxis(d, "stretch", &d.Moment, []string{faults.InRepair, faults.InRepair, faults.InSlowRepair})
+	drawAxis(d, "blow", &d.Blow, blows)
+	if d.Blow != faults.None {
+		drawAxis(d, "victim", &d.Victim, []string{faults.VictimStale, faults.VictimLeader, faults.VictimLeader, faults.VictimFollower})
+	}
+	drawAxis(d, "leader", &d.Details.Again, leads)
+	return d.Episode, d.isPossible
+}
+
+func orAll(wanted, all []string) []string {
+	if len(wanted) == 0 {
+		return all
+	}
+	return wanted
+}
+
+// drawAxis sets a field of the repair to the allowed value whose turn it is. Each round of turns has another
+// order, so that the axes meet in ever new combinations.
+func drawAxis[T comparable](d *repairDraw, axis string, field *T, values []T) {
+	allowed := slices.DeleteFunc(slices.Clone(values), func(value T) bool {
+		*field = value
+		return !d.space.allowsRepair(d.Episode)
+	})
+	if len(allowed) == 0 {
+		d.isPossible = false
+		return
+	}
+	round, place := d.turn/uint64(len(allowed)), d.turn%uint64(len(allowed))
+	shuffle(stream(round, []string{"repairs", d.name}, axis), allowed)
+	*field = allowed[place]
+}
