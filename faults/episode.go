@@ -45,8 +45,8 @@ const (
 const (
 	Outrun    Evidence = "outrun"    // Count more long messages have been acknowledged
 	Repairing Evidence = "repairing" // the stale broker has received Count percent of the bytes that it missed
-	CaughtUp  Evidence = "caught-up" // it is ready, and the system does not report it as behind
-	Repaired  Evidence = "repaired"  // the replicas have been compared, and it leads if it is meant to
+	CaughtUp  Evidence = "caught-up" // all brokers are ready, and the system reports none as behind
+	Repaired  Evidence = "repaired"  // the replicas have been compared, and the stale broker leads if it is meant to
 )
 
 func kindsOfEvidence() []Evidence {

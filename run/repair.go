@@ -23,7 +23,7 @@ type repair struct {
 	bytesBefore int64  // the ledger's count at that fault
 	missed      int64  // the bytes that were sent from then until its link was limited
 	isUnderWay  bool   // the next step is the main fault, or a later one
-	currentFor  int    // the number of status polls in a row that have not shown the broker as behind
+	currentFor  int    // the number of status polls in a row that have shown no broker as behind
 	asksForLag  bool   // the status polls must report the replicas that are behind
 
 	stage    repairStage
@@ -66,7 +66,7 @@ func (m *Machine) postponeRetries(a *action) {
 // noteStatus records the result of a status poll.
 func (r *repair) noteStatus(s history.Survey) {
 	r.currentFor++
-	if !r.asksForLag || slices.Contains(s.Behind, r.stale) {
+	if !r.asksForLag || len(s.Behind) > 0 {
 		r.currentFor = 0
 	}
 }
@@ -86,7 +86,8 @@ func (m *Machine) recordReceived(a *action) {
 	}
 }
 
-// hasCaughtUp reports whether the stale broker is ready and current. The first poll may have begun too early.
+// hasCaughtUp reports whether all brokers are ready and current, because the main fault may have left another
+// one behind. The first poll may have begun too early.
 func (m *Machine) hasCaughtUp() bool {
 	r := &m.episodes.current.repair
 	r.asksForLag = true

@@ -61,7 +61,7 @@ type repairDraw struct {
 func (x episodeSpace) drawRepair(need hazards.Repair, seed uint64, number int) (e Episode, found bool) {
 	d := &repairDraw{space: x, name: strconv.Itoa(number), turn: seed - 1, isPossible: x.allowsRepairs()}
 	d.Queue = faults.Waiting
-	blows, leads := repairBlows(), waysToLead()
+	blows, leads := repairBlows(), []string{faults.Leads, faults.Leads, faults.IsElected} // an election takes long
 	if need.IsStruck {
 		blows = without(blows, faults.None)
 	}
