@@ -80,6 +80,30 @@ func TestANodeThatFallsSilentAfterItsStatisticsIsNotShownAsUp(t *testing.T) {
 	}
 }
 
+func TestANodeIsDownThatOnlyAnotherNodeThanTheSeedHasLost(t *testing.T) {
+	testsize.Large(t)
+	var nodes [3]*fake
+	for i := range nodes {
+		nodes[i] = newFake(t, func(path string) any {
+			if i == 2 {
+				<-t.Context().Done()
+			}
+			var members []object
+			for j, n := range nodes {
+				members = append(members, object{"id": j + 1, "http_address": n.address(), "serving": i == 0 || j < 2})
+			}
+			return map[string]any{"/cluster": object{"node": i + 1, "health": "OK", "members": members}, "/stats": object{"node": i + 1, "health": "OK"}}[path]
+		})
+	}
+	for _, n := range nodes {
+		n.Start()
+	}
+	ui := adminui.New(adminui.Config{Brokers: []string{nodes[0].address()}, Client: direct.Client(0), Timeout: 20 * time.Second})
+	if got := statesIn(ui); got != "[{up} {up} {down}]" {
+		t.Errorf("the nodes are %s", got)
+	}
+}
+
 func statesIn(ui http.Handler) string {
 	var view shown
 	_, answer := serve(ui, loopback, "GET", "http://localhost/api/view", "")

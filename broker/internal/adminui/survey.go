@@ -29,12 +29,17 @@ func (v *visit) survey(query func(*node) brokerapi.StatsQuery) (*fleet, error) {
 // surveyAnd is like survey, and calls fetchMore once it has the statistics. If a node falls silent
 // during that call, the statistics are outdated too, and all is repeated.
 func (v *visit) surveyAnd(query func(*node) brokerapi.StatsQuery, fetchMore func(*visit, *fleet)) (*fleet, error) {
+	var lost []string // the node that gives the members may notice a loss later than another
 	for attempt := 1; ; attempt++ {
 		f, err := v.findBrokers()
 		if err != nil {
 			return nil, err
 		}
-		isOutdated := v.fetchAll(f, query, fetchMore, attempt < mostSurveys)
+		for _, n := range f.nodes() {
+			n.member.Serving = n.member.Serving && !slices.Contains(lost, n.key)
+		}
+		newlyLost, isOutdated := v.fetchAll(f, query, fetchMore, attempt < mostSurveys)
+		lost = append(lost, newlyLost...)
 		if !isOutdated {
 			return f, f.refusal()
 		}
@@ -43,13 +48,15 @@ func (v *visit) surveyAnd(query func(*node) brokerapi.StatsQuery, fetchMore func
 
 // fetchAll sets the statistics of the nodes, and calls fetchMore. If it may give up, it does so once a
 // cluster has lost a node meanwhile or fetchMore has met a silent one, and then reports that all answers are outdated.
-func (v *visit) fetchAll(f *fleet, query func(*node) brokerapi.StatsQuery, fetchMore func(*visit, *fleet), mayGiveUp bool) (isOutdated bool) {
+// lost has the keys of the nodes that a cluster has lost.
+func (v *visit) fetchAll(f *fleet, query func(*node) brokerapi.StatsQuery, fetchMore func(*visit, *fleet), mayGiveUp bool) (lost []string, isOutdated bool) {
 	ctx, cancel := context.WithCancelCause(v.request.Context())
 	attempt := &visit{Handler: v.Handler, request: v.request.WithContext(ctx), trusted: v.trusted}
 	var watcher sync.WaitGroup
 	if mayGiveUp {
 		watcher.Go(func() {
-			if attempt.awaitLoss(f) {
+			lost = attempt.awaitLoss(f)
+			if len(lost) > 0 {
 				cancel(errOutdated)
 			}
 		})
@@ -68,35 +75,40 @@ func (v *visit) fetchAll(f *fleet, query func(*node) brokerapi.StatsQuery, fetch
 	fetchMore(&sequel, f)
 	cancel(nil)
 	watcher.Wait()
-	return mayGiveUp && errors.Is(context.Cause(ctx), errOutdated)
+	return lost, mayGiveUp && errors.Is(context.Cause(ctx), errOutdated)
 }
 
-// awaitLoss reports whether a node stops serving before the visit ends.
-func (v *visit) awaitLoss(f *fleet) bool {
-	for {
+// awaitLoss returns the keys of the first nodes that stop serving before the visit ends.
+func (v *visit) awaitLoss(f *fleet) (lost []string) {
+	for len(lost) == 0 {
 		select {
 		case <-v.request.Context().Done():
-			return false
+			return nil
 		case <-time.After(briefTimeout):
 		}
-		if slices.Contains(inParallel(f.clusters, v.hasLostNode), true) {
-			return true
-		}
+		lost = slices.Concat(inParallel(f.clusters, v.lostNodes)...)
 	}
+	return lost
 }
 
-// hasLostNode reports whether any node says that a member which served when the cluster was found no longer does.
-func (v *visit) hasLostNode(c *cluster) bool {
-	isLost := func(m brokerapi.MemberStatus) bool {
-		n := c.node(m.ID)
-		return n != nil && n.member.Serving && !m.Serving
-	}
-	reportsLoss := func(n *node) bool {
+// lostNodes returns the keys of the members that served when the cluster was found, and of which any node says
+// that they no longer do.
+func (v *visit) lostNodes(c *cluster) []string {
+	lostTo := func(witness *node) (keys []string) {
 		var status brokerapi.ClusterStatus
-		isAsked := len(c.nodes) > 1 && n.located && n.member.Serving
-		return isAsked && v.getWithin(briefTimeout, n.address, "/cluster", nil, &status) == nil && slices.ContainsFunc(status.Members, isLost)
+		isAsked := len(c.nodes) > 1 && witness.located && witness.member.Serving
+		if !isAsked || v.getWithin(briefTimeout, witness.address, "/cluster", nil, &status) != nil {
+			return nil
+		}
+		for _, m := range status.Members {
+			n := c.node(m.ID)
+			if n != nil && n.member.Serving && !m.Serving {
+				keys = append(keys, n.key)
+			}
+		}
+		return keys
 	}
-	return slices.Contains(inParallel(c.nodes, reportsLoss), true)
+	return slices.Concat(inParallel(c.nodes, lostTo)...)
 }
 
 // refusal returns the error of a survey. Only the answer of the node that serves the UI is sure to be meant
