@@ -80,7 +80,8 @@ func (h *hazardLog) note(e *history.Event) {
 			tell(h, h.run.brokers.of(e.Target), func(o *hazards.Observer) func(int) { return o.ReplicaRead })
 		}
 	case history.NoteReceived:
-		received := hazards.Received{Broker: h.run.brokers.of(e.Target), Bytes: int64(e.Size)}
+		note := runnote.Read[runnote.Received](e)
+		received := hazards.Received{Broker: h.run.brokers.of(note.Broker), Bytes: int64(note.Bytes)}
 		tell(h, received, func(o *hazards.Observer) func(hazards.Received) { return o.Struck })
 	case history.NoteMetMessages:
 		for _, f := range h.run.faults.byRef[e.Ref] {

@@ -17,8 +17,7 @@ const (
 	NoteLeaderAsked = "leader-asked"
 	// NoteLeaderSettled says that it asks no longer.
 	NoteLeaderSettled = "leader-settled"
-	// NoteReceived says that another fault has just taken effect, when the broker Target had received Size
-	// bytes from the other brokers under the fault Ref.
+	// NoteReceived says how far the repair of a broker had come at a fault; see runnote.Received.
 	NoteReceived = "received"
 	// NoteMetMessages says that the fault Ref, which took effect with the text OnOtherFiles, has now failed
 	// a call of the broker Target on a file that holds messages.

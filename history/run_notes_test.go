@@ -50,6 +50,8 @@ func TestRunNotesKeepTheirLines(t *testing.T) {
 		Event{What: NoteInstance, Target: "broker", Text: "id", Defer: 1})
 	wantLine(t, runnote.Leads{Broker: "broker", Group: 1}, runnote.Read,
 		Event{What: NoteLeads, Target: "broker", Size: 1})
+	wantLine(t, runnote.Received{Broker: "broker", Bytes: 1}, runnote.Read,
+		Event{What: NoteReceived, Target: "broker", Size: 1})
 	wantLine(t, runnote.Membership{What: NoteAdded, Broker: "broker", Voters: 1}, runnote.Read,
 		Event{What: NoteAdded, Target: "broker", Size: 1})
 	wantLine(t, runnote.Rebooted{After: 1, Why: "why"}, runnote.Read,

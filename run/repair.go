@@ -5,6 +5,7 @@ import (
 
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/runnote"
 )
 
 // This file follows the repair of the broker that an episode has made stale. Once its faults have ended, it
@@ -81,7 +82,7 @@ func (m *Machine) hasReceived(percent int64) bool {
 func (m *Machine) recordReceived(a *action) {
 	for _, meter := range m.actions {
 		if meter != a && meter.received > 0 && a.on.Role == faults.Broker {
-			m.record(history.Event{Ev: history.Note, What: history.NoteReceived, Target: meter.on.Name, Ref: meter.fault.Ref, Size: int(meter.received)})
+			m.record(runnote.Line[history.Event](runnote.Received{Broker: meter.on.Name, Bytes: int(meter.received)}))
 		}
 	}
 }

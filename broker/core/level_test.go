@@ -314,7 +314,11 @@ func TestEveryNodeKnowsTheVersionsOfAll(t *testing.T) {
 		{Node: 2, Version: "1.0", Supported: state.MaxLevel, Prepared: 1, Reachable: true},
 		{Node: 3, Version: "2.0?[2J", Supported: state.MaxLevel, Prepared: 1, Reachable: true},
 	}
-	if got := c.nodes[2].core.Stats().Releases; !slices.Equal(got, want) {
+	got := c.nodes[2].core.Stats().Releases
+	for i := range got {
+		got[i].Tag = 0 // it is random
+	}
+	if !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

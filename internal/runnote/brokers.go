@@ -89,6 +89,20 @@ func (Leads) read(f fields) Leads {
 	return Leads{Broker: f.Target, Group: f.Size}
 }
 
+// Received says that another fault has just taken effect, and how far the repair of a broker had come.
+type Received struct {
+	Broker string
+	Bytes  int // what the other brokers had sent to it since its links were limited
+}
+
+func (n Received) write() fields {
+	return fields{What: "received", Target: n.Broker, Size: n.Bytes}
+}
+
+func (Received) read(f fields) Received {
+	return Received{Broker: f.Target, Bytes: f.Size}
+}
+
 // Membership says that a broker is about to join or leave the cluster, or has done so.
 type Membership struct {
 	What   string // history.NoteChanging, NoteAdded or NoteRemoved

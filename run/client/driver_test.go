@@ -207,7 +207,7 @@ func TestEndsWithTheHarness(t *testing.T) {
 func TestUnknownCommand(t *testing.T) {
 	p := start(t, t.TempDir(), "producer-1")
 	p.say("dance")
-	if err := <-p.ended; err == nil || err.Error() != `standard input: unknown command "dance": must be hush, send, skip, rush, rush-long, flood, malformed, twice, first-copy, second-copy, hold, release, drain or quit` {
+	if err := <-p.ended; err == nil || err.Error() != `standard input: unknown command "dance": must be hush, send, skip, rush, rush-long, flood, malformed, twice, first-copy, second-copy, hold, release, postpone, resume, probe, drain or quit` {
 		t.Errorf("ended with %v", err)
 	}
 }

@@ -23,7 +23,7 @@ import (
 func TestSurveyWithoutALeader(t *testing.T) {
 	for leader, want := range map[string]history.Survey{
 		"":         {Metadata: "broker-1"},
-		"broker-2": {Metadata: "broker-1", Leader: "broker-2", Left: map[string]int64{"all": 0}},
+		"broker-2": {Metadata: "broker-1", Leader: "broker-2", Left: map[string]int64{"all": 0}, Channels: map[string]string{"all": "broker-2"}},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			fmt.Fprintf(w, `{"meta_cluster":{"leader":"broker-1"},"account_details":[{"stream_detail":[{"name":"orders","cluster":{"leader":%q},

@@ -541,13 +541,20 @@ func (s *System) Survey(ctx context.Context, nodes []systems.Node, topic string)
 				q.Leader = q.Node
 			}
 			leader = q.Leader
-			found.Channels[channel] = s.nodeName(ctx, nodes, leader)
+			found.Channels[channel] = leader
 			if left, known := totalDepth(depths, s.channelQueues(topic, channel)); known && s.trustDepth(q.Name, left) {
 				found.Left[channel] = left
 			}
 		}
 		found.Leader = s.nodeName(ctx, nodes, leader)
 		found.Metadata = found.Leader
+		names := map[string]string{leader: found.Leader} // by Erlang's name; each may cost calls
+		for channel, erlang := range found.Channels {
+			if _, known := names[erlang]; !known {
+				names[erlang] = s.nodeName(ctx, nodes, erlang)
+			}
+			found.Channels[channel] = names[erlang]
+		}
 		return found // one response is enough: every node lists all queues
 	}
 	return found

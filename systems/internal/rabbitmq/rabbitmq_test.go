@@ -136,6 +136,7 @@ func TestSurveyOfRunningNodes(t *testing.T) {
 		"orders.unwatched": {now.Add(-time.Minute), now.Add(-30 * time.Second)}, // stale: the queue may have filled since the last poll
 	}
 	want := history.Survey{Leader: "broker-2", Metadata: "broker-2", Left: map[string]int64{"old": 0}}
+	want.Channels = map[string]string{"new": "broker-2", "old": "broker-2", "unwatched": "broker-2"}
 	if found := s.Survey(t.Context(), nodes, "orders"); !reflect.DeepEqual(found, want) {
 		t.Errorf("they say %+v, want %+v", found, want)
 	}

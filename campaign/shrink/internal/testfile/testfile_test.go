@@ -50,6 +50,7 @@ func TestAFileHasTheTargetAndTheFaultsOfItsPlan(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			plan.Target.ThresholdsDrawn = false // the file states what the seed has drawn
 			if !reflect.DeepEqual(file.Plan.Target, plan.Target) {
 				t.Errorf("the target is %+v, want %+v", file.Plan.Target, plan.Target)
 			}
