@@ -29,7 +29,7 @@ func declareConsumerProgress() declaration {
 		causes: []Cause{
 			{ConsumerProgress, causeBacklogStalled, "9e2466e1", nil, "deliveries from a backlog stalled while no fault was active"},
 			{ConsumerProgress, causeLateInQuietWindow, "cdb31ea6", nil, "message not delivered within the recovery bound while no fault was active"},
-			{ConsumerProgress, causeNoDeliveryWhileAvailable, "ae266107", nil, "messages not delivered in time although the target should have been available"},
+			{ConsumerProgress, causeNoDeliveryWhileAvailable, "ae266107", []string{"ac1d4a8f"}, "messages not delivered in time although the target should have been available"},
 		},
 		counters: []Counter{
 			{ConsumerProgress, "quiet-windows", "quiet windows after a fault", "quiet window after a fault"},

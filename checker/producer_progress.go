@@ -24,7 +24,7 @@ func declareProducerProgress() declaration {
 		},
 		causes: []Cause{
 			{ProducerProgress, causeNoAckInQuietWindow, "c8b7cbb8", nil, "send not acked within the recovery bound while no fault was active"},
-			{ProducerProgress, causeNoAckWhileAvailable, "93484049", nil, "sends not acked in time although the target should have been available"},
+			{ProducerProgress, causeNoAckWhileAvailable, "93484049", []string{"9cb93dab"}, "sends not acked in time although the target should have been available"},
 		},
 		counters: []Counter{
 			{ProducerProgress, "quiet-windows", "quiet windows after a fault", "quiet window after a fault"},

@@ -26,7 +26,11 @@ var corrections = map[string][]string{
 		// Today's checker cannot judge these side topics, so a new check is inconclusive.
 		"stored pestle check sim-side-topics --json",
 	},
+	"0.4.0": {higherMaxKeys}, "0.5.0": {higherMaxKeys}, "0.9.0": {higherMaxKeys}, "0.10.0": {higherMaxKeys},
 }
+
+// A topics file without max_keys gets today's default when it is applied. A stored topic keeps its number.
+const higherMaxKeys = "deduplication node 1 defaults .deduplication.max_keys"
 
 // TestStoredData opens what each recorded release has stored.
 func TestStoredData(t *testing.T) {
