@@ -89,6 +89,15 @@ const WatchedResources = "resources"
 // recognized the idempotency key of an earlier send.
 const AckDuplicate = "duplicate"
 
+// AttemptExtra is the Event.What of a first Attempt while the harness makes its producer exceed its rate.
+const AttemptExtra = "extra"
+
+// NoteClientStarved is like NoteStarved, for the producer or consumer Target.
+const NoteClientStarved = "client-starved"
+
+// NotePostponed is the Event.What of a producer's note that the harness keeps back the retry of message ID.
+const NotePostponed = "postponed"
+
 // AbsentButResponds starts the Text of a NoteAbsent if the broker answers requests, although it does
 // not call itself ready. Any other broker that runs and does not become ready hangs.
 const AbsentButResponds = "it responds, but "
@@ -203,6 +212,12 @@ type Event struct {
 	// connection, including this one; 0 means unknown. In a NoteMemory it is the number of
 	// entries in the broker's lookup tables.
 	Held int `json:"held,omitempty"`
+	// Late is, in the first attempt of a message, the time in ns since the message was due. It leaves
+	// out the time for which the harness held the producer back.
+	Late int64 `json:"late,omitempty"`
+	// Missed is, in such an attempt, the number of further messages that became due during that time,
+	// and that the producer never sends.
+	Missed int `json:"missed,omitempty"`
 
 	What string `json:"what,omitempty"` // name of the phase, fault kind or note; for fail and unknown, the cause
 	// Target is the process or address that a fault or note is about. In a consume, finish

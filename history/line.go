@@ -38,6 +38,8 @@ func AppendLine(dst []byte, e Event) []byte {
 	dst = appendNumber(dst, `,"defer":`, e.Defer)
 	dst = appendNumber(dst, `,"batch":`, e.Batch)
 	dst = appendNumber(dst, `,"held":`, e.Held)
+	dst = appendNumber(dst, `,"late":`, e.Late)
+	dst = appendNumber(dst, `,"missed":`, e.Missed)
 	dst = appendText(dst, `,"what":`, e.What)
 	dst = appendText(dst, `,"target":`, e.Target)
 	dst = appendText(dst, `,"peer":`, e.Peer)
@@ -125,7 +127,7 @@ func read(line []byte) (object, error) {
 }
 
 // keys are the line's keys in the order of Event's fields.
-const keys = "seq t src ev id try topic channel consumer pos attempts size sum defer batch held what target peer edge ref text"
+const keys = "seq t src ev id try topic channel consumer pos attempts size sum defer batch held late missed what target peer edge ref text"
 
 // kinds lists the values of "ev" for error messages.
 const kinds = "attempt, ack, fail, unknown, consume, finish, requeue, touch, phase, fault, note"
@@ -141,6 +143,8 @@ const (
 	bitDefer
 	bitBatch
 	bitHeld
+	bitLate
+	bitMissed
 	bitID
 	bitPos
 	bitSum
@@ -235,6 +239,9 @@ func (o *object) value(key []byte) (err error) {
 	case bit == bitDefer:
 		n, err = o.number(math.MaxInt64)
 		e.Defer = int64(n)
+	case bit == bitLate:
+		n, err = o.number(math.MaxInt64)
+		e.Late = int64(n)
 	default:
 		n, err = o.number(math.MaxInt64)
 		e.T = int64(n)
@@ -284,6 +291,10 @@ func (o *object) field(key []byte) (bit uint32, text *string, count *int) {
 		return bitBatch, nil, &e.Batch
 	case "held":
 		return bitHeld, nil, &e.Held
+	case "late":
+		return bitLate, nil, nil
+	case "missed":
+		return bitMissed, nil, &e.Missed
 	case "what":
 		return bitOther << 3, &e.What, nil
 	case "target":

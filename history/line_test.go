@@ -145,6 +145,7 @@ func TestLineRoundTrip(t *testing.T) {
 			Channel: text.Draw(t, "channel"), Consumer: text.Draw(t, "consumer"), Pos: text.Draw(t, "pos"),
 			Attempts: count.Draw(t, "attempts"), Size: count.Draw(t, "size"), Sum: text.Draw(t, "sum"),
 			Defer: rapid.Int64Min(0).Draw(t, "defer"), Held: count.Draw(t, "held"), Batch: count.Draw(t, "batch"), Peer: text.Draw(t, "peer"),
+			Late: rapid.Int64Min(0).Draw(t, "late"), Missed: count.Draw(t, "missed"),
 			What: text.Draw(t, "what"), Target: text.Draw(t, "target"), Edge: text.Draw(t, "edge"),
 			Ref: count.Draw(t, "ref"), Text: text.Draw(t, "text"),
 		}
@@ -169,6 +170,7 @@ func TestParserReadsWhatParseLineReads(t *testing.T) {
 				Seq: uint64(long.Draw(t, "seq")), T: long.Draw(t, "t"), Src: "p", Ev: rapid.SampledFrom([]Kind{Consume, Finish}).Draw(t, "ev"),
 				ID: text.Draw(t, "id"), Pos: text.Draw(t, "pos"), Sum: text.Draw(t, "sum"),
 				Size: count.Draw(t, "size"), Held: count.Draw(t, "held"), Batch: count.Draw(t, "batch"),
+				Late: rapid.Int64Min(0).Draw(t, "late"), Missed: count.Draw(t, "missed"),
 			})
 			if at := rapid.IntRange(0, 2*len(line)).Draw(t, "damage"); at < len(line) {
 				line = slices.Insert(line, at, rapid.SampledFrom([]byte("09\"\\ ,}x\xff\x01")).Draw(t, "byte"))

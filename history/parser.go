@@ -122,7 +122,7 @@ func (p *Parser) fits(s *shape, line []byte, e *Event) bool {
 		var n uint64
 		var end int
 		if v.key < bitID {
-			if n, end = digits(line); end == 0 || n > math.MaxInt32 && v.key != bitDefer {
+			if n, end = digits(line); end == 0 || n > math.MaxInt32 && v.key&(bitDefer|bitLate) == 0 {
 				return false
 			}
 		} else {
@@ -145,6 +145,10 @@ func (p *Parser) fits(s *shape, line []byte, e *Event) bool {
 			e.Batch = int(n)
 		case bitHeld:
 			e.Held = int(n)
+		case bitLate:
+			e.Late = int64(n)
+		case bitMissed:
+			e.Missed = int(n)
 		case bitID:
 			e.ID = p.reuseString(text, &p.id)
 		case bitPos:

@@ -17,7 +17,7 @@ func (p *Producer) sendTwice(now int64, fx *Effects) {
 
 // sendFirstCopy sends a new message. Its response is withheld until the second copy has been sent.
 func (p *Producer) sendFirstCopy(now int64, fx *Effects) {
-	p.startNext(now, fx)
+	p.startNext(now, start{}, fx)
 	p.open[len(p.open)-1].awaitsCopy = true
 }
 

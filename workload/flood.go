@@ -39,7 +39,7 @@ func (p *Producer) startExtra(now int64, fx *Effects) {
 		if size := p.nextExtraSize(); size > 0 {
 			p.startSized(now, size, fx)
 		} else {
-			p.startNext(now, fx)
+			p.startNext(now, start{isExtra: true}, fx)
 		}
 	}
 }
@@ -86,7 +86,7 @@ func (p *Producer) startSized(now int64, size int, fx *Effects) {
 	p.highest++
 	id := ID{Producer: p.number, Counter: p.highest}
 	body, sum := Message{ID: id, Topic: p.cfg.Topic, Payload: Payload(p.cfg.Seed, id, size, size)}.Encode()
-	m := &outgoing{id: id, body: body, sum: sum.String(), size: size, batch: id.Counter, probesLimit: p.extra.kind == EvFlood}
+	m := &outgoing{id: id, body: body, sum: sum.String(), size: size, batch: id.Counter, start: start{isExtra: true}, probesLimit: p.extra.kind == EvFlood}
 	p.open = append(p.open, m)
 	p.send(now, []*outgoing{m}, fx)
 }

@@ -1,5 +1,7 @@
 package workload
 
+import "pestle/history"
+
 // This file has the ways in which an episode changes a producer's retries.
 
 const (
@@ -38,12 +40,13 @@ func (p *Producer) resumeRetries(now int64) {
 }
 
 // scheduleRetry sets the time of a message's next attempt, after one with the given outcome.
-func (p *Producer) scheduleRetry(now int64, m *outgoing, outcome EventKind) {
+func (p *Producer) scheduleRetry(now int64, m *outgoing, outcome EventKind, fx *Effects) {
 	m.retryAt = now + p.retryPause(m.try)
 	if outcome == EvUnknown && p.pace.toPostpone > 0 {
 		p.pace.toPostpone--
 		m.postponed = true
 		m.retryAt = max(m.retryAt, now+longestPostponement)
+		p.recorder.note(now, history.NotePostponed, history.Event{ID: m.id.String(), Try: m.try, Topic: p.cfg.Topic}, fx)
 	}
 }
 

@@ -45,7 +45,8 @@ type Resume struct {
 
 // Producer is the state machine of a producer. It starts a numbered message every Interval,
 // however the target is performing, unless Pending publishes are already unresolved. Starts
-// missed for that reason are skipped. A random fraction of the messages is sent, and
+// missed for that reason are skipped, and those of a late timer are made up for. The history
+// says how late each message was, and how many were skipped. A random fraction of the messages is sent, and
 // retried, in batches. EvSilence suspends new messages for a while.
 //
 // An attempt that fails or has an unknown outcome is retried after a backoff, up to Tries
@@ -74,7 +75,9 @@ type Producer struct {
 	open      []*outgoing // unresolved messages, sorted by counter
 	acked     Ranges      // numbers of the messages acked since the process started
 	nextStart int64
-	credit    int // number of requested messages that have not been started
+	roomUntil int64 // the latest time at which the producer could have started a message
+	heldUntil int64 // the latest time at which the harness kept it from its rate
+	credit    int   // number of requested messages that have not been started
 	silent    silence
 	holding   bool // between EvHold and EvRelease
 	extra     extra
@@ -109,6 +112,7 @@ type outgoing struct {
 	size    int
 	delay   int64  // delivery delay of a deferred message; 0 if not deferred
 	batch   uint64 // number of the first message in this message's batch
+	start   start  // how its first attempt related to the producer's rate
 
 	probesLimit bool // it may exceed the target's size limit, and is not tried again
 	postponed   bool // its retry waits for EvResume, and it does not count as pending meanwhile
@@ -164,6 +168,7 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 	if p.phase == stopped {
 		return
 	}
+	p.trackRoom(now)
 	switch e.Kind {
 	case EvStart:
 		p.recorder.note(now, history.NoteStarted, history.Event{Try: p.resume.Incarnation}, fx)
@@ -254,16 +259,10 @@ func (p *Producer) advance(now int64, fx *Effects) {
 	}
 	for p.phase == producing && p.cfg.OnRequest && p.credit > 0 && p.nextStart != forever && p.pendingPublishes() < p.cfg.Pending {
 		p.credit--
-		p.startNext(now, fx)
+		p.startNext(now, start{}, fx)
 		p.skipExcluded()
 	}
-	if p.nextStart <= now && p.mayStartOnSchedule() {
-		p.startNext(now, fx)
-		if p.nextStart += p.cfg.Interval; p.nextStart <= now {
-			p.nextStart = now + p.cfg.Interval
-		}
-		p.scheduleNext()
-	}
+	p.startDue(now, fx)
 	p.startExtra(now, fx)
 	if p.phase == draining && len(p.open) == 0 {
 		if p.phase = duplicating; p.cfg.Tries > 1 && p.cfg.Only == nil {
@@ -274,7 +273,7 @@ func (p *Producer) advance(now int64, fx *Effects) {
 		p.phase, p.pause, p.sentinel = sealing, p.cfg.Backoff, now
 	}
 	if p.phase == sealing && len(p.open) == 0 && p.sentinel <= now {
-		p.startNext(now, fx)
+		p.startNext(now, start{}, fx)
 	}
 	if p.phase == stopping && len(p.open) == 0 {
 		p.phase = stopped
@@ -284,7 +283,7 @@ func (p *Producer) advance(now int64, fx *Effects) {
 }
 
 // startNext creates and sends the next message or batch.
-func (p *Producer) startNext(now int64, fx *Effects) {
+func (p *Producer) startNext(now int64, how start, fx *Effects) {
 	first := p.highest + 1
 	last := first
 	if p.phase == producing {
@@ -306,7 +305,8 @@ func (p *Producer) startNext(now int64, fx *Effects) {
 			break
 		}
 		p.highest++
-		batch = append(batch, &outgoing{id: id, body: body, sum: sum.String(), size: len(message.Payload), batch: first})
+		batch = append(batch, &outgoing{id: id, body: body, sum: sum.String(), size: len(message.Payload), batch: first, start: how})
+		how.missed = 0 // only the first message of a batch reports them
 	}
 	if p.phase == producing && first == last {
 		batch[0].delay = p.cfg.deferral(batch[0].id, now)
@@ -363,8 +363,12 @@ func (p *Producer) send(now int64, batch []*outgoing, fx *Effects) {
 		m.try++
 		m.sending, m.sentAt, m.postponed = true, now, false
 		fx.add(Effect{Kind: FxState, Line: ProducerLine{ID: m.id}.AppendTo(nil)})
-		p.recorder.write(now, history.Event{Ev: history.Attempt, ID: m.id.String(), Try: m.try,
-			Topic: p.cfg.Topic, Size: m.size, Sum: m.sum, Defer: m.delay, Batch: number}, fx)
+		line := history.Event{Ev: history.Attempt, ID: m.id.String(), Try: m.try,
+			Topic: p.cfg.Topic, Size: m.size, Sum: m.sum, Defer: m.delay, Batch: number}
+		if m.try == 1 {
+			m.start.describe(&line)
+		}
+		p.recorder.write(now, line, fx)
 		sends = append(sends, Send{ID: m.id, Try: m.try, Body: m.body, Key: p.cfg.Input.key(m.id)})
 	}
 	fx.add(Effect{Kind: FxSend, Topic: p.cfg.Topic, Sends: sends, Delay: batch[0].delay, Deadline: now + p.cfg.Timeout})
@@ -423,7 +427,7 @@ func (p *Producer) handleOutcome(now int64, e Event, fx *Effects) {
 	case p.phase == stopping || m.try >= p.cfg.Tries:
 		p.giveUp(now, m, fx)
 	default:
-		p.scheduleRetry(now, m, e.Kind)
+		p.scheduleRetry(now, m, e.Kind, fx)
 	}
 }
 

@@ -1,7 +1,63 @@
 package workload
 
-// forever is a time that is never reached.
-const forever = int64(1<<63 - 1)
+import (
+	"slices"
+
+	"pestle/history"
+)
+
+// This file decides when a producer starts its messages.
+
+const (
+	// forever is a time that is never reached.
+	forever = int64(1<<63 - 1)
+	// mostMadeUp is how far a producer may be behind its schedule and still make up for it, in ns.
+	mostMadeUp = 1_000_000_000
+)
+
+// start says how the first attempt of a message relates to its producer's rate. The fields are those
+// of history.Event.
+type start struct {
+	late    int64
+	missed  int
+	isExtra bool
+}
+
+func (s start) describe(attempt *history.Event) {
+	attempt.Late, attempt.Missed = s.late, s.missed
+	if s.isExtra {
+		attempt.What = history.AttemptExtra
+	}
+}
+
+// trackRoom records the state in which the producer has been since its previous event.
+func (p *Producer) trackRoom(now int64) {
+	if p.mayStartOnSchedule() {
+		p.roomUntil = now
+	}
+	isExtra := func(m *outgoing) bool { return m.start.isExtra }
+	if p.holding || p.pace.probesFrom > 0 || p.extra.kind != 0 && slices.ContainsFunc(p.open, isExtra) {
+		p.heldUntil = now
+	}
+}
+
+// startDue starts the messages whose time has come. After a wait of a whole interval for room, it
+// starts one and skips the others: a burst would hit a target that is already too slow.
+func (p *Producer) startDue(now int64, fx *Effects) {
+	for p.nextStart <= now && p.mayStartOnSchedule() {
+		behind := now - p.nextStart
+		how := start{late: min(behind, now-p.heldUntil), isExtra: p.extra.left > 0}
+		makesUp := now-p.roomUntil < p.cfg.Interval && behind <= mostMadeUp
+		if makesUp || behind < p.cfg.Interval {
+			p.nextStart += p.cfg.Interval
+		} else {
+			p.nextStart, how.missed = now+p.cfg.Interval, int(how.late/p.cfg.Interval)
+		}
+		p.roomUntil = now
+		p.startNext(now, how, fx)
+		p.scheduleNext()
+	}
+}
 
 // following returns the smallest counter in r that is greater than counter, or false if
 // there is none. A nil r contains every counter.
@@ -66,5 +122,8 @@ func (p *Producer) skipExcluded() {
 
 // mayStartOnSchedule reports whether the producer starts its next message when that is due.
 func (p *Producer) mayStartOnSchedule() bool {
-	return p.phase == producing && !p.cfg.OnRequest && !p.holding && p.pendingPublishes() < p.mostPending()
+	if p.phase != producing || p.cfg.OnRequest || p.holding {
+		return false
+	}
+	return len(p.open) < p.mostPending() || p.pendingPublishes() < p.mostPending()
 }

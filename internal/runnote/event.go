@@ -22,6 +22,8 @@ type line[K ~string] = struct {
 	Defer    int64  `json:"defer,omitempty"`
 	Batch    int    `json:"batch,omitempty"`
 	Held     int    `json:"held,omitempty"`
+	Late     int64  `json:"late,omitempty"`
+	Missed   int    `json:"missed,omitempty"`
 	What     string `json:"what,omitempty"`
 	Target   string `json:"target,omitempty"`
 	Peer     string `json:"peer,omitempty"`
