@@ -16,6 +16,7 @@ type HazardScope struct {
 	Nodes         int               // Number of brokers at the start; 0 if only the history shows it.
 	Independent   bool              // The brokers do not replicate, so a crash meets only the messages of that broker.
 	ClientProgram bool              // The producers run the user's program, which is not known to find the leader.
+	SendsNoIDs    bool              // A broker cannot tell a message that is sent again from a new one.
 	Project       bool              // The brokers are those of the user's Compose files.
 	Inapplicable  []string          // Hazards that the target cannot have, such as lease-expiry without leases.
 	Limits        map[string]string // For Hazard.Limit, by name.

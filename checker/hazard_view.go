@@ -16,7 +16,8 @@ func (v hazardView) Brokers() int { return v.log.run.nodes() }
 
 func (v hazardView) Promises() hazards.Promises {
 	cfg := v.log.run.cfg
-	return hazards.Promises{Recovery: cfg.Recovery, Available: cfg.Available, Independent: cfg.Hazards.Independent, Retries: cfg.MaxTries != 1}
+	retries := cfg.MaxTries != 1 && !cfg.Hazards.SendsNoIDs
+	return hazards.Promises{Recovery: cfg.Recovery, Available: cfg.Available, Independent: cfg.Hazards.Independent, Retries: retries}
 }
 
 func (v hazardView) Leaders() []int { return slices.Sorted(maps.Values(v.log.leaders.byGroup)) }

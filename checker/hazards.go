@@ -24,7 +24,7 @@ type hazardLog struct {
 
 	// The observers' functions for the frequent events.
 	sent  []func(producer string, size int)
-	acked []func(size int)
+	acked []func(producer string, size int)
 }
 
 func (h *hazardLog) start(r *run, replicas *replicaBacklog) {
@@ -150,10 +150,10 @@ func (h *hazardLog) retried(m *message) {
 	}
 }
 
-func (h *hazardLog) acknowledged(size int) {
+func (h *hazardLog) acknowledged(producer string, size int) {
 	h.leaders.ackedAt = h.run.now
 	for _, acked := range h.acked {
-		acked(size)
+		acked(producer, size)
 	}
 }
 

@@ -24,6 +24,8 @@ func TestTheHazardsOfARepairNeedTheirEvidence(t *testing.T) {
 		resentSoon = "3050 p1 attempt 2; 3051 p1 ack 2; 3052 o1 consume p1-2 @2;"
 		servesMore = "7200 p1 attempt 60; 7201 p1 ack 60; 7202 o1 consume p1-60 @60;"
 		leadsAgain = "7000 h leads broker-1 what=leader;"
+		atFirst    = "1900 p1 connected target=broker-1;"
+		atSecond   = "3000 p1 disconnected target=broker-1; 3001 p1 connected target=broker-2;"
 		killed     = "2000 h fault kill broker-1 effective 1; 4000 h fault kill broker-1 ended 1;"
 		isRead     = "6000 h replicas-asked; 6100 h replica-read broker-1; 6200 h replicas-done;"
 	)
@@ -32,22 +34,24 @@ func TestTheHazardsOfARepairNeedTheirEvidence(t *testing.T) {
 	}
 	outrun := leaderCutOff + secondLeads + missedSends(40)
 	for name, c := range map[string]struct{ lines, want string }{
-		"nobody looks at the former leader":  {outrun + unanswered + struckAt(9000), ""},
-		"it is read":                         {outrun + unanswered + isRead, "diverged-log"},
-		"its read fails":                     {outrun + unanswered + strings.Replace(isRead, "broker-1", "broker-1 text=behind", 1), ""},
-		"another is read":                    {outrun + unanswered + strings.Replace(isRead, "broker-1", "broker-2", 1), ""},
-		"it got no publish":                  {outrun + isRead, ""},
-		"it was down":                        {killed + secondLeads + missedSends(40) + unanswered + isRead, ""},
-		"it was not replaced":                {leaderCutOff + missedSends(40) + unanswered + isRead, ""},
-		"the others wrote little":            {leaderCutOff + secondLeads + missedSends(31) + unanswered + struckAt(9000) + isRead, ""},
-		"its repair is struck":               {killed + secondLeads + missedSends(40) + struckAt(9000) + isRead, "catch-up"},
-		"its repair has not begun":           {killed + secondLeads + missedSends(40) + struckAt(500) + isRead, ""},
-		"its repair is over":                 {killed + secondLeads + missedSends(40) + struckAt(39000) + isRead, ""},
-		"it leads and gets the old send":     {outrun + unanswered + leadsAgain + resent, "diverged-log leader-return"},
-		"it leads without serving":           {outrun + unanswered + leadsAgain + "29000 h leads broker-2 what=leader;", ""},
-		"the old send came before it led":    {outrun + unanswered + resentSoon + leadsAgain + servesMore, "diverged-log"},
-		"the old send had got an answer":     {outrun + refused + leadsAgain + resent, "diverged-log"},
-		"another broker leads and gets that": {outrun + unanswered + strings.Replace(leadsAgain, "broker-1", "broker-3", 1) + resent, ""},
+		"nobody looks at the former leader":        {outrun + unanswered + struckAt(9000), ""},
+		"it is read":                               {outrun + unanswered + isRead, "diverged-log"},
+		"its read fails":                           {outrun + unanswered + strings.Replace(isRead, "broker-1", "broker-1 text=behind", 1), ""},
+		"another is read":                          {outrun + unanswered + strings.Replace(isRead, "broker-1", "broker-2", 1), ""},
+		"it got no publish":                        {outrun + isRead, ""},
+		"it was down":                              {killed + secondLeads + missedSends(40) + unanswered + isRead, ""},
+		"it was not replaced":                      {leaderCutOff + missedSends(40) + unanswered + isRead, ""},
+		"the others served without a named leader": {atFirst + leaderCutOff + "2400 p1 attempt 3; 2450 p1 unknown 3;" + atSecond + missedSends(40) + isRead, "diverged-log"},
+		"it alone served":                          {atFirst + leaderCutOff + unanswered + missedSends(40) + isRead, ""},
+		"the others wrote little":                  {leaderCutOff + secondLeads + missedSends(31) + unanswered + struckAt(9000) + isRead, ""},
+		"its repair is struck":                     {killed + secondLeads + missedSends(40) + struckAt(9000) + isRead, "catch-up"},
+		"its repair has not begun":                 {killed + secondLeads + missedSends(40) + struckAt(500) + isRead, ""},
+		"its repair is over":                       {killed + secondLeads + missedSends(40) + struckAt(39000) + isRead, ""},
+		"it leads and gets the old send":           {outrun + unanswered + leadsAgain + resent, "diverged-log leader-return"},
+		"it leads without serving":                 {outrun + unanswered + leadsAgain + "29000 h leads broker-2 what=leader;", ""},
+		"the old send came before it led":          {outrun + unanswered + resentSoon + leadsAgain + servesMore, "diverged-log"},
+		"the old send had got an answer":           {outrun + refused + leadsAgain + resent, "diverged-log"},
+		"another broker leads and gets that":       {outrun + unanswered + strings.Replace(leadsAgain, "broker-1", "broker-3", 1) + resent, ""},
 	} {
 		tested := strings.Fields(testedHazards(hazardVerdict(t, hazardConfig(3), firstLeads+backlogDelivered+c.lines)))
 		ofRepair := slices.DeleteFunc(tested, func(h string) bool { return !slices.Contains([]string{"diverged-log", "catch-up", "leader-return"}, h) })

@@ -143,7 +143,7 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 	switch how {
 	case acked:
 		p.lastAck.sent, p.lastAck.at = t.at, e.T
-		c.acked(m, t)
+		c.acked(e.Src, m, t)
 		c.guarantee.acked(m, e)
 		if c.sight(m, fromAck, e); m.acked == 1 {
 			c.complete(m)
@@ -160,10 +160,10 @@ func (c *Checker) recordOutcome(e *history.Event, how outcome) error {
 	return nil
 }
 
-func (c *Checker) acked(m *message, t *try) {
+func (c *Checker) acked(producer string, m *message, t *try) {
 	m.acked++
 	m.ackedLast = c.run.now
-	c.hazards.acknowledged(m.size)
+	c.hazards.acknowledged(producer, m.size)
 	if !c.chaos {
 		c.acksBeforeChaos++
 	}

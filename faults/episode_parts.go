@@ -70,8 +70,9 @@ const (
 	JustAfter     = "after"
 	InRecovery    = "in-recovery" // a second fault meets the recovery from the first
 
-	InRepair     = "in-repair"      // a stale broker is catching up over a thin link
-	InSlowRepair = "in-slow-repair" // it is catching up with a slow disk
+	InRepair      = "in-repair"       // a stale broker is catching up over a thin link
+	InSlowRepair  = "in-slow-repair"  // its disk is slow too
+	TwiceInRepair = "twice-in-repair" // as InRepair, and the fault then strikes whoever leads as soon as the brokers serve
 )
 
 // The victims of the main fault. An episode of a single broker names none.

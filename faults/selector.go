@@ -127,6 +127,7 @@ type Cluster struct {
 	Caller   string   // broker that is held before a file operation; "" if there is none
 	Channel  string   // leader of the consumers of the current episode's channel; "" if unknown
 	Stale    string   // broker that the current episode has made stale; "" if there is none
+	Latest   string   // the latest Leader that was known
 }
 
 // findInRepair resolves ChannelLeader, Source or Third.
@@ -139,7 +140,7 @@ func (c Cluster) findInRepair(target string) (process string, ok bool) {
 	if len(others) < 2 {
 		return "", false
 	}
-	source := max(0, slices.Index(others, c.Leader))
+	source := max(0, slices.Index(others, cmp.Or(c.Leader, c.Latest)))
 	if target == Source {
 		return others[source], true
 	}

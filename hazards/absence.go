@@ -117,8 +117,11 @@ func (o *absences) resent(firstSent int64) {
 // underWay is how long before an absence a send may have begun, and still meet it, in ns.
 const underWay = 1_000_000_000
 
-func (o *absences) acked(size int) {
+func (o *absences) acked(producer string, size int) {
 	for _, a := range o.current {
+		// Some systems name no leader during a partition. The first acks may be from before it.
+		othersServe := a.acks >= farBehind && !o.run.Reaches(producer, a.broker)
+		a.replaced = a.replaced || othersServe
 		a.acks++
 		a.bytes += int64(size)
 	}

@@ -32,7 +32,7 @@ func observeLeaderChanges(run Run) Observer {
 			changes++
 		}
 	}
-	acked := func(int) { hasServed, served = true, changes }
+	acked := func(string, int) { hasServed, served = true, changes }
 	evidence := func(End) Evidence { return Evidence{Count: served} }
 	return Observer{Replaced: replaced, Acked: acked, Evidence: evidence}
 }

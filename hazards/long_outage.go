@@ -95,7 +95,7 @@ func (o *minorityOutages) sent(string, int) {
 	}
 }
 
-func (o *minorityOutages) acked(int) {
+func (o *minorityOutages) acked(string, int) {
 	o.current.longestWait = o.longestWait()
 	o.current.waitingSince = 0
 }

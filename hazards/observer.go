@@ -41,7 +41,7 @@ type Promises struct {
 	Recovery    int64 // The bound on a recovery; 0 if there is none.
 	Available   bool  // It serves while a minority of its brokers is down.
 	Independent bool  // Its brokers do not replicate, so a crash meets only the messages of that broker.
-	Retries     bool  // Its producers may send a message again.
+	Retries     bool  // Its producers may send a message again, with an ID by which a broker could know it.
 }
 
 // Observer finds the evidence of one hazard in one run. Each function but Evidence may be nil.
@@ -61,7 +61,7 @@ type Observer struct {
 
 	Sent        func(producer string, size int)
 	Resent      func(firstSent int64) // A message is sent again, because an earlier send got no answer.
-	Acked       func(size int)
+	Acked       func(producer string, size int)
 	Redelivered func(Hold)  // A message has come again, although its consumer had not answered.
 	Released    func(Delay) // A message that a broker had to keep back has been delivered.
 

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -139,6 +140,7 @@ func (m *Machine) pollStatus() {
 func (m *Machine) handleStatus(s history.Survey) {
 	m.polling, m.survey = false, &s
 	m.episodes.leader = s.Leader
+	m.episodes.latestLeader = cmp.Or(s.Leader, m.episodes.latestLeader)
 	m.episodes.current.repair.noteStatus(s)
 	if m.operation != nil {
 		m.operation.polls++

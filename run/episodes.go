@@ -20,11 +20,12 @@ const evidenceEvery = 10 * millisecond
 
 // episodes is the state of a run's episodes.
 type episodes struct {
-	messages *messages.Ledger // nil if the plan has no episodes
-	steps    []episodeStep    // those that have not begun, in order
-	current  episode          // its number is 0 between episodes
-	wait     wait             // progress through the conditions of the next step
-	leader   string           // as of the latest status poll
+	messages     *messages.Ledger // nil if the plan has no episodes
+	steps        []episodeStep    // those that have not begun, in order
+	current      episode          // its number is 0 between episodes
+	wait         wait             // progress through the conditions of the next step
+	leader       string           // as of the latest status poll
+	latestLeader string           // as of the latest poll that named one
 
 	kept     keptBacklog
 	stranded bool // the host has reported the event Stranded

@@ -78,10 +78,11 @@ func (m *Machine) hasReceived(percent int64) bool {
 	return i < 0 || 100*m.actions[i].received >= percent*m.episodes.current.repair.missed
 }
 
-// recordReceived tells the checker how far a repair had come when the fault a took effect.
+// recordReceived tells the checker how far a repair had come when the fault a struck it. A slow disk only stretches it.
 func (m *Machine) recordReceived(a *action) {
+	strikes := a.on.Role == faults.Broker && !a.spec.DelaysDisk
 	for _, meter := range m.actions {
-		if meter != a && meter.received > 0 && a.on.Role == faults.Broker {
+		if meter != a && meter.received > 0 && strikes {
 			m.record(runnote.Line[history.Event](runnote.Received{Broker: meter.on.Name, Bytes: int(meter.received)}))
 		}
 	}

@@ -18,7 +18,7 @@ type Episode struct {
 	Queue      faults.Evidence `json:"queue"`                // The state of the messages: empty, publishing, waiting, held, delayed or large.
 	Impairment string          `json:"impairment,omitempty"` // failing-writes, failing-syncs, failing-reads, slow-disk, partition, lagging-replica, reset-connections, half-open-connections, stalled-connections or cut-frames; for a repair, stale-leader, stale-follower, stale-channel-leader or stale-metadata-leader; omitted for none.
 	Blow       faults.Kind     `json:"blow"`                 // kill, stop, power-loss, pause, redeploy or none; in a repair also partition.
-	Moment     string          `json:"moment,omitempty"`     // during, restart-inside, after, in-recovery, in-repair or in-slow-repair; omitted for one main fault without an impairment, and without a main fault or a repair.
+	Moment     string          `json:"moment,omitempty"`     // during, restart-inside, after, in-recovery, in-repair, in-slow-repair or twice-in-repair; omitted for one main fault without an impairment, and without a main fault or a repair.
 	Victim     string          `json:"victim,omitempty"`     // leader, follower, one, majority, all, each, consumer or stale; omitted for a single broker.
 	Channel    string          `json:"channel,omitempty"`    // The channel whose messages wait or are held.
 
@@ -95,7 +95,7 @@ func connectionBreaks() []string {
 }
 
 func moments() []string {
-	return []string{"", faults.During, faults.RestartInside, faults.JustAfter, faults.InRecovery, faults.InRepair, faults.InSlowRepair}
+	return append([]string{"", faults.During, faults.RestartInside, faults.JustAfter, faults.InRecovery}, repairMoments()...)
 }
 
 // blows lists the main faults of all episodes.

@@ -31,7 +31,7 @@ func listedEpisodeKeys() []form.Key {
 		{Path: episodesKey + "[].messages", Shape: form.Number, Lo: 1, Hi: maxLargeBacklog, About: "The size of a large backlog. A slow broker gets fewer. By default the seed draws it. With a stale broker, it is the number of messages of 32 KiB that it misses, by default 48."},
 		choice("impairment", impairments(), "What hinders the brokers or breaks their clients' connections before the main fault. The default is nothing. A stale broker is away while the others write past it, and the main fault then strikes its repair."),
 		blow,
-		choice("moment", moments(), "When the main fault comes. With an impairment, the default is during, or restart-inside for failing-reads. Without one, only in-recovery is allowed, which repeats the fault. With a stale broker, a thin link stretches the repair (in-repair, the default), or a slow disk does (in-slow-repair)."),
+		choice("moment", moments(), "When the main fault comes. With an impairment, the default is during, or restart-inside for failing-reads. Without one, only in-recovery is allowed, which repeats the fault. With a stale broker, a thin link stretches the repair (in-repair, the default), and a slow disk may do so too (in-slow-repair). With twice-in-repair, the fault comes again for whoever leads, as soon as the brokers serve."),
 		choice("victim", victims(), "Who gets the main fault. In a cluster, the default is all. With each, the brokers are redeployed one at a time. With consumer, one that holds messages is paused, or in the last episode killed, and the others must take over. In a repair, it is the broker that leads by then (leader, the default), the stale one, or another follower."),
 		{Path: episodesKey + "[].channel", Shape: form.Name, About: "The channel whose messages wait or are held. The default is the channel with the fewest consumers, or with the most if the victim is consumer."},
 		{Path: episodesKey + "[].broker", Shape: form.Number, Lo: 1, Hi: maxListedBroker, About: "The number of the victim one. By default the seed draws it."},
@@ -235,7 +235,7 @@ func (s Scenario) whyNoRepair(x episodeSpace, e Episode) (key, why string) {
 	case !slices.Contains(channels, e.Channel):
 		return "channel", "is " + e.Channel + "; allowed: " + strings.Join(channels, ", ")
 	case !e.isWholeRepair():
-		return "impairment", "is " + e.Impairment + ", which needs the queue waiting, the moment in-repair or in-slow-repair, no redeploy, and the victim leader, follower or stale unless the blow is none"
+		return "impairment", "is " + e.Impairment + ", which needs the queue waiting, the moment in-repair, in-slow-repair or twice-in-repair, no redeploy, and the victim leader, follower or stale; with the blow none, it has no victim and no second fault"
 	case !slices.Contains(faults.Absences(), e.Details.Error):
 		return "error", "is " + e.Details.Error + "; a broker becomes stale by " + strings.Join(faults.Absences(), ", ")
 	case e.Details.Again != "" && !slices.Contains(waysToLead(), e.Details.Again):

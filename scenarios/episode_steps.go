@@ -183,7 +183,7 @@ func (w *stepWriter) prepareQueue() {
 	if w.Queue == faults.Large && w.holdsMessages() {
 		w.await(when(faults.Held, w.mostHeld(), w.stateWithin()))
 	}
-	if w.needed && w.Impairment == faults.Partitioned {
+	if w.Impairment == faults.Partitioned {
 		w.spreadProducers()
 	}
 	switch w.Queue {
@@ -257,7 +257,8 @@ func (w *stepWriter) removeConsumers(until faults.Evidence, channels ...string) 
 	w.add(f, w.plan.Workload.consumersOf(channels...)...)
 }
 
-// spreadProducers restarts the producers. That returns each to a broker of its own, so that the leader has one.
+// spreadProducers restarts the producers. That returns each to a broker of its own, so that the leader has one,
+// and so has the majority.
 func (w *stepWriter) spreadProducers() {
 	names := w.plan.Workload.producerNames()
 	w.add(faults.Fault{Kind: faults.Stop, Maybe: true}, names...)

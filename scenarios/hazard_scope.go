@@ -22,7 +22,8 @@ func (p Plan) HazardScope(world string) checker.HazardScope {
 	setup := p.hazardSetup()
 	scope := checker.HazardScope{
 		Nodes: setup.Brokers, Independent: setup.Independent, ClientProgram: p.HasClientProgram(), Project: testsProject(p.Target, p.Workload),
-		Limits: map[string]string{}, Lacks: map[string]checker.Lack{},
+		SendsNoIDs: p.Target.RefusesIdempotence(p.Workload.Client) != "",
+		Limits:     map[string]string{}, Lacks: map[string]checker.Lack{},
 	}
 	site := p.siteIn(world)
 	for _, h := range hazards.All() {

@@ -24,7 +24,9 @@ func (p Plan) WatchedChannel() string {
 	return p.Workload.channelFor(heldChannel, slices.MinFunc)
 }
 
-func repairMoments() []string { return []string{faults.InRepair, faults.InSlowRepair} }
+func repairMoments() []string {
+	return []string{faults.InRepair, faults.InSlowRepair, faults.TwiceInRepair}
+}
 
 func repairVictims() []string {
 	return []string{faults.VictimStale, faults.VictimLeader, faults.VictimFollower}
@@ -45,7 +47,7 @@ func (e Episode) hasPartOfRepair() bool {
 func (e Episode) isWholeRepair() bool {
 	hasVictim := slices.Contains(repairVictims(), e.Victim)
 	if e.Blow == faults.None {
-		hasVictim = e.Victim == ""
+		hasVictim = e.Victim == "" && e.Moment != faults.TwiceInRepair
 	}
 	return e.Repairs() && e.Queue == faults.Waiting && slices.Contains(repairMoments(), e.Moment) && slices.Contains(repairBlows(), e.Blow) && hasVictim
 }
@@ -98,6 +100,9 @@ func (e Episode) describeRepair() string {
 		phrase = "no further fault while " + phrase
 	} else {
 		victim := map[string]string{faults.VictimStale: " of the stale broker", faults.VictimLeader: " of the leader", faults.VictimFollower: " of another follower"}[e.Victim]
+		if e.Moment == faults.TwiceInRepair {
+			victim += ", and another of whoever leads next,"
+		}
 		phrase = e.describeBlow() + victim + " while " + phrase
 	}
 	if e.Details.Again != "" {

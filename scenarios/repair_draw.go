@@ -74,7 +74,10 @@ func (x episodeSpace) drawRepair(need hazards.Repair, seed uint64, number int) (
 	drawAxis(d, "stale", &d.Impairment, orAll(need.Stale, faults.StaleBrokers()))
 	drawAxis(d, "absence", &d.Details.Error, orAll(need.Absences, faults.Absences()))
 	drawAxis(d, "size", &d.Details.Messages, repairSizes())
-	drawAxis(d, "stretch", &d.Moment, []string{faults.InRepair, faults.InRepair, faults.InSlowRepair})
+	drawAxis(d, "moment", &d.Moment, repairMoments())
+	if d.Moment == faults.TwiceInRepair {
+		blows = without(blows, faults.None)
+	}
 	drawAxis(d, "blow", &d.Blow, blows)
 	if d.Blow != faults.None {
 		drawAxis(d, "victim", &d.Victim, []string{faults.VictimStale, faults.VictimLeader, faults.VictimLeader, faults.VictimFollower})

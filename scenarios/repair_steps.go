@@ -16,8 +16,8 @@ const (
 	repairWithin = 10 * minute
 	// stretchedTo is about the time that a thin link needs for what the stale broker has missed.
 	stretchedTo = 5 * second
-	// slowDiskLinkFactor widens that link if a slow disk stretches the repair. It still tells the progress.
-	slowDiskLinkFactor = 3
+	// slowFromPercent is the progress of a repair at which a slow disk begins. It would otherwise mostly delay a start.
+	slowFromPercent = 2
 	// outrunWithin bounds the time in which the majority writes past the stale broker.
 	outrunWithin = 10 * second
 	// takesPublishesFor is how long a broker that is cut off runs before it is killed or paused.
@@ -27,7 +27,7 @@ const (
 // writeRepair adds the faults of the episode that has begun.
 func (w *stepWriter) writeRepair() {
 	stale := w.drawStaleBroker()
-	if w.diverges() {
+	if faults.BeginsWithCut(w.Details.Error) {
 		w.spreadProducers()
 	}
 	w.removeConsumers(faults.Repaired, w.Channel)
@@ -78,20 +78,16 @@ func isolating(lasts int64, until []faults.Condition) faults.Fault {
 // makeStale keeps a broker away until the others have written past it, and its repair has been stretched.
 func (w *stepWriter) makeStale(stale string) {
 	lasts := w.replacedWithin() + outrunWithin + longestIsolation // a stop may take a while
-	stretching := int64(1)
-	if w.Moment == faults.InSlowRepair {
-		stretching++
-	}
 	kind := faultOfAbsence(w.Details.Error)
 	switch {
 	case kind == faults.None:
-		w.add(isolating(lasts, untilSteps(stretching)), stale)
+		w.add(isolating(lasts, untilSteps(1)), stale)
 	case faults.BeginsWithCut(w.Details.Error):
-		w.add(isolating(lasts, untilSteps(stretching+1)), stale)
+		w.add(isolating(lasts, untilSteps(2)), stale)
 		w.await(when(faults.Elapsed, 0, takesPublishesFor))
 	}
 	if kind != faults.None {
-		w.add(faults.Fault{Kind: kind, For: lasts, Until: untilSteps(stretching), Maybe: true}, stale)
+		w.add(faults.Fault{Kind: kind, For: lasts, Until: untilSteps(1), Maybe: true}, stale)
 	}
 	if w.diverges() && kind != faults.Kill { // some sends must time out, so that they have no answer
 		w.await(when(faults.Elapsed, 0, min(w.plan.Workload.Timeout, longestStall)+takesPublishesFor/2))
@@ -102,52 +98,69 @@ func (w *stepWriter) makeStale(stale string) {
 // stretchRepair limits the links of the stale broker, which ends its absence. The limit outlasts the main fault's
 // start, so that the others depend on a broker that is still behind.
 func (w *stepWriter) stretchRepair(stale string) {
-	rate := int64(w.Details.Messages) * workload.LongSize * second / stretchedTo
-	until := append(untilSteps(1), when(faults.Elapsed, 0, w.random.Between(500, 3000)*millisecond))
-	if w.Blow == faults.None {
-		until = []faults.Condition{when(faults.Repairing, 90, w.repairingWithin())}
+	rate := max(int64(w.Details.Messages)*workload.LongSize*second/stretchedTo, leastRate)
+	lingers := when(faults.Elapsed, 0, w.random.Between(500, 3000)*millisecond)
+	until := func(steps int64) []faults.Condition {
+		if w.Blow == faults.None {
+			return []faults.Condition{when(faults.Repairing, 90, w.repairingWithin())}
+		}
+		return append(untilSteps(steps), lingers)
 	}
-	lasts := w.repairingWithin() + longestIsolation
+	steps := int64(1)
+	if w.Moment != faults.InRepair { // a slow disk or a second strike
+		steps++
+	}
+	lasts := steps * (w.repairingWithin() + longestIsolation)
+	w.add(faults.Fault{Kind: faults.Clog, Among: faults.Broker, BytesPerSecond: rate, For: lasts, Until: until(steps), Maybe: true}, stale)
 	if w.Moment == faults.InSlowRepair {
-		rate *= slowDiskLinkFactor
-		slow := faults.Fault{Kind: faults.DiskSlow, Factor: w.random.Between(10, 50), For: lasts, Until: slowDiskUntil(until), Maybe: true}
-		w.add(slow, stale)
+		w.await(when(faults.Repairing, slowFromPercent, w.repairingWithin()))
+		w.add(faults.Fault{Kind: faults.DiskSlow, Factor: w.random.Between(10, 50), For: lasts, Until: until(1), Maybe: true}, stale)
 	}
-	w.add(faults.Fault{Kind: faults.Clog, Among: faults.Broker, BytesPerSecond: max(rate, leastRate), For: lasts, Until: until, Maybe: true}, stale)
 }
 
 // leastRate is the bandwidth of the thinnest link, in bytes per second. It leaves room for the usual messages.
 const leastRate = 128 << 10
-
-// slowDiskUntil returns the conditions of the thin link for the slow disk, which begins a step earlier.
-func slowDiskUntil(ofLink []faults.Condition) []faults.Condition {
-	if ofLink[0].For == faults.Steps {
-		return append(untilSteps(2), ofLink[1:]...)
-	}
-	return append(untilSteps(1), ofLink...)
-}
 
 // repairingWithin bounds the wait for the stale broker to start, connect, and receive what it has missed.
 func (w *stepWriter) repairingWithin() int64 {
 	return 2*w.space.target.TypicalRecovery() + 2*stretchedTo
 }
 
-// strikeRepair adds the main fault. A leader stays away until another has taken over, or is back at once.
+// strikeRepair adds the main fault, and a second one if the moment has it.
 func (w *stepWriter) strikeRepair(stale string) {
 	victim := map[string]string{faults.VictimStale: stale, faults.VictimLeader: faults.Source, faults.VictimFollower: faults.Third}[w.Victim]
+	first := w.blowInRepair(w.Victim)
+	w.await(when(faults.Repairing, w.random.Between(10, 60), w.repairingWithin()))
+	if w.Moment != faults.TwiceInRepair {
+		w.add(first, victim)
+		return
+	}
+	serves := []faults.Condition{when(faults.Started, 0, w.plan.Phases.Recovery), when(faults.Replaced, 0, w.replacedWithin())}
+	if !w.Blow.Spec().Ends { // the first victim returns just as the second is struck, so the majority changes
+		serves = []faults.Condition{when(faults.Replaced, 0, first.For)}
+		first.For, first.Until = first.For+briefWithin, untilSteps(1)
+	}
+	w.add(first, victim)
+	second := w.blowInRepair(faults.VictimLeader)
+	second.Maybe = true
+	w.await(serves...)
+	w.add(second, faults.Source)
+}
+
+// blowInRepair returns the main fault for a victim. A leader stays away until another has taken over, or is back at once.
+func (w *stepWriter) blowInRepair(victim string) faults.Fault {
 	f := w.blow()
 	if w.Blow == faults.Partition {
 		f = isolating(0, nil)
 	}
 	switch {
-	case w.Victim == faults.VictimLeader && !w.Blow.Spec().Ends:
+	case victim == faults.VictimLeader && !w.Blow.Spec().Ends:
 		f.For = w.replacedWithin()
 		f.Until = []faults.Condition{when(faults.Replaced, 0, f.For)}
 	case !w.Blow.Spec().Ends:
 		f.For = w.random.Between(1500, 3500) * millisecond
 	}
-	w.await(when(faults.Repairing, w.random.Between(10, 60), w.repairingWithin()))
-	w.add(f, victim)
+	return f
 }
 
 // forceElection lets a third broker fall a little behind, and then cuts the leader off. In a cluster of three,

@@ -11,9 +11,11 @@ import (
 
 func TestARepairGivesTheEvidenceOfItsHazards(t *testing.T) {
 	for episode, want := range map[string][]string{
-		"{impairment: stale-leader, blow: pause, victim: stale, again: leads}":                 {"diverged-log", "catch-up", "leader-return"},
-		"{impairment: stale-leader, error: cut-off-and-killed, blow: none, again: is-elected}": {"diverged-log", "leader-return"},
-		"{impairment: stale-follower, error: stopped, blow: kill}":                             {"catch-up"},
+		"{impairment: stale-leader, blow: pause, victim: stale, again: leads}":                            {"diverged-log", "catch-up", "leader-return"},
+		"{impairment: stale-leader, error: cut-off-and-killed, blow: none, again: is-elected}":            {"diverged-log", "leader-return"},
+		"{impairment: stale-follower, error: killed, moment: twice-in-repair, blow: pause, again: leads}": {"catch-up", "leader-return"},
+		"{impairment: stale-follower, error: stopped, moment: in-slow-repair, blow: none}":                {},
+		"{impairment: stale-follower, error: stopped, blow: kill}":                                        {"catch-up"},
 	} {
 		s, err := scenarios.Parse("repair.yaml", []byte("name: repair\ntarget: {nodes: 3}\nworkload: {producers: {count: 3, rate: 10/s, pending: 8}}\nepisodes: ["+episode+"]"), nil)
 		if err != nil {

@@ -51,6 +51,7 @@ func rabbitmq() Kind {
 		},
 		Can:                []Capability{Requeue, Leader, MetadataLeader, PeerLinks, Wipe, TopicAdmin, Reassign, SetReplicas, Resize, Upgrade, FinishUpgrade, ReplicaRead},
 		ReadsUnreadChannel: true,
+		MovesLeaders:       true,
 		cannotElsewhere:    Reasons{ReplicaRead: "only erl_call can read a follower, and Pestle knows the cookie only of the nodes that it starts"},
 		Actions: []Action{
 			{Name: "rebalance", About: "spreads the leaders of all queues evenly over the nodes", Cluster: true},

@@ -202,3 +202,10 @@ func TestCanUpgrade(t *testing.T) {
 		}
 	}
 }
+
+func TestAQueueGetsTheLeaderThatIsAskedFor(t *testing.T) {
+	s, c := newFakeCluster(3)
+	if err := s.MoveLeader(t.Context(), c.nodes[2], "orders", nil); err != nil || c.queue.Leader != nameOf(c.nodes[2]) {
+		t.Errorf("%s leads: %v", c.queue.Leader, err)
+	}
+}

@@ -32,7 +32,8 @@ const (
 //
 // The state of a queue refers to a message by the index of its log entry. The query searches terms by
 // shape, because the records differ between releases. It reads a copy of the log's state, from which
-// it removes the open files of the replica's process.
+// it removes the open files of the replica's process. The node interprets the query, so Content leaves the
+// search in each entry to compiled functions, one level of tuples at a time.
 const contentQuery = `{Ra, _} = amqqueue:get_pid(%s),
 	{ok, {{Applied, _}, State}, _} = ra:local_query({Ra, node()}, fun(S) -> S end, 3000),
 	Walk = fun W(Take, T, Found) -> case Take(T) of
@@ -48,10 +49,13 @@ const contentQuery = `{Ra, _} = amqqueue:get_pid(%s),
 	Close = fun C(T) when element(1, T) =:= ra_flru -> list_to_tuple([if is_list(X) -> []; true -> X end || X <- tuple_to_list(T)]);
 		C(T) when is_tuple(T) -> list_to_tuple([C(X) || X <- tuple_to_list(T)]); C(T) -> T end,
 	[Log | _] = Tagged(ra_log, sys:get_state(Ra, 3000)),
-	Head = fun(Content) -> Body = iolist_to_binary(lists:reverse(element(tuple_size(Content), Content))),
+	Head = fun(Record) -> Body = iolist_to_binary(lists:reverse(element(tuple_size(Record), Record))),
 		base64:encode(binary:part(Body, 0, min(%d, byte_size(Body)))) end,
+	Content = fun Level([]) -> []; Level(Terms) -> case lists:keyfind(content, 1, Terms) of
+		false -> Level(lists:filter(fun erlang:is_tuple/1, lists:flatmap(fun erlang:tuple_to_list/1, Terms)));
+		Hit -> [Hit] end end,
 	{Heads, _} = lists:foldl(fun(I, {Found, L}) -> {Entry, Next} = ra_log:fetch(I, L),
-		{[Head(X) || X <- Tagged(content, Entry)] ++ Found, Next} end, {[], Close(Log)}, [I || I <- Indexes, I > 0, I =< Applied]),
+		{[Head(X) || X <- Content([Entry || is_tuple(Entry)])] ++ Found, Next} end, {[], Close(Log)}, [I || I <- Indexes, I > 0, I =< Applied]),
 	#{counted => rabbit_fifo:query_messages_total(State), heads => lists:reverse(Heads)}`
 
 // replicaContent is a node's answer to contentQuery.

@@ -12,7 +12,10 @@ import (
 
 // This file reads and changes the replicas of quorum queues.
 
-var _ systems.CatchUpReporter = (*System)(nil)
+var (
+	_ systems.CatchUpReporter = (*System)(nil)
+	_ systems.LeaderMover     = (*System)(nil)
+)
 
 // group is the state of a quorum queue's Raft group. Nodes have their Erlang names.
 type group struct {
@@ -236,9 +239,21 @@ func (s *System) moveLeaders(ctx context.Context, members []systems.Node, queues
 			continue
 		}
 		if i >= 0 {
-			err = s.change(ctx, from, "rabbit_quorum_queue:transfer_leadership("+lookUp(queue)+", "+atom(g.Replicas[i].Node)+")")
+			err = s.change(ctx, from, transferLeadership(queue, g.Replicas[i].Node))
 		}
 		return errors.Join(fmt.Errorf("%s still leads queue %s", from.Name, queue), err)
 	}
 	return nil
+}
+
+// MoveLeader implements systems.LeaderMover. Each queue has a leader of its own.
+func (s *System) MoveLeader(ctx context.Context, to systems.Node, topic string, _ []string) (err error) {
+	for _, queue := range s.queuesOf(topic) {
+		err = errors.Join(err, s.change(ctx, to, transferLeadership(queue, nameOf(to))))
+	}
+	return err
+}
+
+func transferLeadership(queue, erlangName string) string {
+	return "rabbit_quorum_queue:transfer_leadership(" + lookUp(queue) + ", " + atom(erlangName) + ")"
 }
