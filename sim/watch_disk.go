@@ -297,9 +297,12 @@ func (b *broker) checkBodies(now int64) {
 	if slices.ContainsFunc(b.brokers, func(b *broker) bool { return !b.diskReliable() }) {
 		return
 	}
+	var body []byte
 	for group := uint32(1); group < groupsOf(b.core); group++ {
 		for _, x := range b.core.Bodies(group, b.peek) {
-			if body, ok := b.disk.CleanBytes(x.Where.File, x.Where.Offset, x.Size); !ok || !index.Intact(body, x.Sum) {
+			var found bool
+			body, found = b.disk.CleanBytesIn(body, x.Where.File, x.Where.Offset, x.Size)
+			if !found || !index.Intact(body, x.Sum) {
 				b.reportViolation(now, &invariant.Breach{Name: invariant.Readable, Detail: fmt.Sprintf(
 					"%s expects a message of %d bytes at offset %d of journal file %d, but the message is not durable there", b.name, x.Size, x.Where.Offset, x.Where.File)})
 				return

@@ -183,13 +183,20 @@ func (d *Disk) Damaged(name uint64, off, n int64) bool {
 // CleanBytes returns the n durable bytes at an offset of a file, ignoring media damage. It
 // returns false if the file or the range does not exist.
 func (d *Disk) CleanBytes(name uint64, off, n int64) ([]byte, bool) {
+	return d.CleanBytesIn(nil, name, off, n)
+}
+
+// CleanBytesIn is like CleanBytes, but overwrites the given buffer if that is large enough.
+func (d *Disk) CleanBytesIn(buffer []byte, name uint64, off, n int64) ([]byte, bool) {
 	f := d.names.file(name)
 	if f == nil || off < 0 || n < 0 || n > f.size-off {
 		return nil, false
 	}
-	p := make([]byte, n)
-	f.durable.read(off, p)
-	return p, true
+	if buffer == nil || int64(cap(buffer)) < n {
+		buffer = make([]byte, n)
+	}
+	f.durable.read(off, buffer[:n])
+	return buffer[:n], true
 }
 
 // eachFile calls do, in a deterministic order, for each file that exists or that a crash
