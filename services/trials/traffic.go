@@ -158,12 +158,13 @@ func (tr *traffic) shortestInterval() int64 {
 }
 
 // nextInterval returns the longest time between two inputs. If time is skipped, it grows without a
-// limit, because each input makes the jumps exact for a while.
+// limit, because each input makes the jumps exact for a while. No time is skipped before the first effect,
+// and a consumer that subscribes late needs a new input soon.
 func (tr *traffic) nextInterval(previous int64, answered bool) int64 {
 	switch {
 	case answered:
 		return firstInterval
-	case tr.world.Skips():
+	case tr.world.Skips() && tr.inputs.Done > 0:
 		return previous * 2
 	}
 	return min(previous*5/4, lastInterval)

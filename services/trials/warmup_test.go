@@ -19,6 +19,7 @@ type coldProject struct {
 
 func (p *coldProject) Now() int64           { return p.now }
 func (p *coldProject) Reached(t int64) bool { return p.now >= t }
+func (p *coldProject) Skips() bool          { return true }
 
 func (p *coldProject) Do(c Command) {
 	for range c.Count {
@@ -58,5 +59,21 @@ func TestAProjectWarmsUpWithOneInputAtATime(t *testing.T) {
 		if !slices.Equal(p.sent, c.want) {
 			t.Errorf("%s: the inputs were sent after %v s, want %v", name, p.sent, c.want)
 		}
+	}
+}
+
+func TestAServiceThatSubscribesLateSoonGetsAnInput(t *testing.T) {
+	const subscribesAt = 52
+	plan := services.Plan{Standard: &services.Standard{}, Phases: services.Phases{WarmUpAcks: 10, WarmUpWithin: 60 * second}}
+	plan.Application = &services.Application{Instances: 1}
+	plan.Workload.Producers = make([]workload.ProducerPlan, 1)
+	p := &coldProject{record: inputs.New()}
+	r := newRunner(plan, p.record, p)
+	r.WarmUp(func() bool { return false })
+	for ; p.now < plan.Phases.WarmUpWithin; p.now += 100 * millisecond {
+		r.Advance()
+	}
+	if !slices.ContainsFunc(p.sent, func(at int64) bool { return subscribesAt <= at && at <= subscribesAt+1 }) {
+		t.Errorf("the inputs were sent after %v s", p.sent)
 	}
 }

@@ -106,10 +106,14 @@ func (r *release) dataReaders() (names []string) {
 	return names
 }
 
-var cores = make(chan struct{}, runtime.GOMAXPROCS(0))
-
-// runChecks runs either all timed checks at once, or the others with one on each core.
+// runChecks runs either the timed checks with two on each core, or the others with one. A timed check also
+// computes, and a service that is starved for a minute fails its warm-up.
 func runChecks(t *testing.T, releases []*release, timed bool) {
+	atOnce := runtime.GOMAXPROCS(0)
+	if timed {
+		atOnce *= 2
+	}
+	places := make(chan struct{}, atOnce)
 	for _, r := range releases {
 		for _, c := range r.checks() {
 			if c.timed != timed {
@@ -117,10 +121,8 @@ func runChecks(t *testing.T, releases []*release, timed bool) {
 			}
 			t.Run(r.name+"/"+c.name, func(t *testing.T) {
 				t.Parallel()
-				if !timed {
-					cores <- struct{}{}
-					defer func() { <-cores }()
-				}
+				places <- struct{}{}
+				defer func() { <-places }()
 				c.run(t)
 			})
 		}

@@ -31,7 +31,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	// The tests that wait for real processes all start at once. Those that compute take turns.
+	// The tests that wait for real processes start together, and runChecks limits its own.
 	err := flag.Set("test.parallel", "100")
 	if err == nil {
 		testdata, err = filepath.Abs("testdata")
