@@ -90,3 +90,13 @@ func TestAGapInAnEarlyReadRemainsAViolation(t *testing.T) {
 		}
 	}
 }
+
+func TestAcksAtAnotherBrokerShowThatALeaderWasReplaced(t *testing.T) {
+	const cutOff = "1900 p1 connected target=broker-1; 2400 p1 attempt 3; 2450 p1 unknown 3;" + leaderCutOff
+	for moves, want := range map[string]bool{"": false, "3000 p1 disconnected target=broker-1; 3001 p1 connected target=broker-2;": true} {
+		tested := testedHazards(hazardVerdict(t, hazardConfig(3), firstLeads+backlogDelivered+cutOff+moves+missedSends(40)))
+		if strings.Contains(tested, "partition") != want {
+			t.Errorf("with %q, the run has tested %q", moves, tested)
+		}
+	}
+}

@@ -10,8 +10,14 @@ import (
 // This file has what the hazards of replication share. Each counts the absences of a broker after which a
 // difference in its replica would have shown: that replica was read, or the broker led and served.
 
-// farBehind is the number of acks that a broker must miss before it needs a repair.
-const farBehind = 32
+// FarBehind is the number of acks that a broker must miss before it needs a repair.
+const FarBehind = 32
+
+// showsReplacement reports whether an ack shows that others serve in place of a broker that is cut off. Some
+// systems name no leader during a partition. The first acks may answer sends from before it.
+func showsReplacement(run Run, producer string, broker int, earlierAcks int64) bool {
+	return earlierAcks >= FarBehind && !run.Reaches(producer, broker)
+}
 
 // needsOfRepair returns the Needs of a hazard whose episode makes a broker stale.
 func needsOfRepair(kinds ...faults.Kind) Needs {
@@ -95,7 +101,7 @@ func (o *absences) update(broker int) {
 		a := o.current[i]
 		a.ended = o.run.Now()
 		o.current = slices.Delete(o.current, i, i+1)
-		if a.acks >= farBehind {
+		if a.acks >= FarBehind {
 			o.returned = append(o.returned, a)
 		}
 	}
@@ -119,9 +125,7 @@ const underWay = 1_000_000_000
 
 func (o *absences) acked(producer string, size int) {
 	for _, a := range o.current {
-		// Some systems name no leader during a partition. The first acks may be from before it.
-		othersServe := a.acks >= farBehind && !o.run.Reaches(producer, a.broker)
-		a.replaced = a.replaced || othersServe
+		a.replaced = a.replaced || showsReplacement(o.run, producer, a.broker, a.acks)
 		a.acks++
 		a.bytes += int64(size)
 	}

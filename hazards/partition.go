@@ -22,7 +22,7 @@ func partition() Hazard {
 		Blame:    Blame{Fault: func(f Struck) bool { return f.Spec.Kind == faults.Partition }},
 		Observe: func(run Run) Observer {
 			p := &partitions{run: run}
-			return Observer{FaultBegan: p.faultBegan, FaultEnded: p.faultEnded, Sent: p.sent, Replaced: p.replaced, Evidence: p.evidence}
+			return Observer{FaultBegan: p.faultBegan, FaultEnded: p.faultEnded, Sent: p.sent, Acked: p.acked, Replaced: p.replaced, Evidence: p.evidence}
 		},
 	}
 }
@@ -63,6 +63,7 @@ type isolation struct {
 	leads    bool  // The broker was a leader when it began.
 	reached  bool  // A producer has sent to the broker meanwhile.
 	replaced bool  // Another broker has taken its place since that send.
+	acks     int64 // The number of acks meanwhile.
 	tested   bool  // An earlier isolation of this broker was evidence.
 }
 
@@ -83,6 +84,15 @@ func (p *partitions) sent(producer string, _ int) {
 	for broker, x := range p.brokers {
 		if x.since > 0 && p.run.Reaches(producer, broker) {
 			p.brokers[broker].reached = true
+		}
+	}
+}
+
+func (p *partitions) acked(producer string, _ int) {
+	for broker := range p.brokers {
+		if x := &p.brokers[broker]; x.since > 0 {
+			x.replaced = x.replaced || x.leads && x.reached && showsReplacement(p.run, producer, broker, x.acks)
+			x.acks++
 		}
 	}
 }

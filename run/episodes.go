@@ -27,6 +27,8 @@ type episodes struct {
 	leader       string           // as of the latest status poll
 	latestLeader string           // as of the latest poll that named one
 
+	healthyAcks healthyAcks
+
 	kept     keptBacklog
 	stranded bool // the host has reported the event Stranded
 

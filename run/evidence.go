@@ -30,6 +30,7 @@ type wait struct {
 	since       int64 // when it began, on the clock of Machine.activeTime
 	sends, acks int64 // the ledger's counts at that time
 	bytes       int64
+	healthyAcks int64
 }
 
 // meetsAll reports whether each condition in turn has held or timed out. ending is the fault that ends
@@ -40,6 +41,7 @@ func (m *Machine) meetsAll(conditions []faults.Condition, w *wait, ending *actio
 		if !w.begun {
 			ledger := m.episodes.messages
 			*w = wait{done: w.done, begun: true, since: m.activeTime(), sends: ledger.Sends(), acks: ledger.Acks(), bytes: ledger.Bytes()}
+			w.healthyAcks = m.episodes.healthyAcks.count
 			m.prepare(c)
 		}
 		since := w.since
@@ -174,7 +176,7 @@ func (m *Machine) holds(c faults.Condition, w *wait, ending *action) bool {
 	case faults.Acks, faults.Long:
 		return ledger.Acks() >= w.acks+c.Count
 	case faults.Replaced:
-		return ledger.Acks() > w.acks && m.hasHealthyLeader()
+		return m.isReplaced(w)
 	case faults.Struck:
 		return m.hasStruck()
 	case faults.Healed:
@@ -217,13 +219,6 @@ func (m *Machine) messagesIn(state faults.Evidence, dueAfter int64) (n int64) {
 		}
 	}
 	return n
-}
-
-// hasHealthyLeader reports whether the latest status poll has named a leader that is under no fault.
-func (m *Machine) hasHealthyLeader() bool {
-	m.pollSoon()
-	leader := m.process(m.episodes.leader)
-	return leader != nil && !m.underFault(leader)
 }
 
 // hasStruck reports whether the episode's blow is in force, or none will come.

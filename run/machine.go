@@ -366,6 +366,7 @@ func (m *Machine) Observe(now int64, e history.Event) {
 	}
 	m.replicas.observe(&e)
 	m.episodes.messages.Observe(&e)
+	m.countHealthyAcks(&e)
 	m.episodes.current.failover.watch.Observe(&e)
 	m.fresh.observe(&e)
 	if m.drain != nil {

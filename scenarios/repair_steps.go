@@ -137,7 +137,10 @@ func (w *stepWriter) strikeRepair(stale string) {
 	}
 	serves := []faults.Condition{when(faults.Started, 0, w.plan.Phases.Recovery), when(faults.Replaced, 0, w.replacedWithin())}
 	if !w.Blow.Spec().Ends { // the first victim returns just as the second is struck, so the majority changes
-		serves = []faults.Condition{when(faults.Replaced, 0, first.For)}
+		serves = first.Until
+		if len(serves) == 0 {
+			serves = []faults.Condition{when(faults.Elapsed, 0, first.For)}
+		}
 		first.For, first.Until = first.For+briefWithin, untilSteps(1)
 	}
 	w.add(first, victim)

@@ -1,0 +1,42 @@
+package run
+
+import (
+	"pestle/hazards"
+	"pestle/history"
+)
+
+// This file tells when a leader under a fault has been replaced.
+
+// healthyAcks counts the acks that producers get from brokers under no fault. Some systems name no leader
+// during a partition, and then only those acks show that the others have elected one.
+type healthyAcks struct {
+	brokerOf map[string]string // by producer, the broker of its latest connection, if the history names one
+	count    int64
+}
+
+func (m *Machine) countHealthyAcks(e *history.Event) {
+	h := &m.episodes.healthyAcks
+	switch {
+	case e.Ev == history.Note && e.What == history.NoteConnected:
+		if h.brokerOf == nil {
+			h.brokerOf = map[string]string{}
+		}
+		h.brokerOf[e.Src] = e.Target
+	case e.Ev == history.Ack && m.isHealthy(h.brokerOf[e.Src]):
+		h.count++
+	}
+}
+
+// isReplaced reports whether a broker under no fault has led and served since a wait began.
+func (m *Machine) isReplaced(w *wait) bool {
+	if m.episodes.messages.Acks() == w.acks {
+		return false
+	}
+	m.pollSoon()
+	return m.isHealthy(m.episodes.leader) || m.episodes.healthyAcks.count > w.healthyAcks+hazards.FarBehind
+}
+
+func (m *Machine) isHealthy(broker string) bool {
+	p := m.process(broker)
+	return p != nil && !m.underFault(p)
+}
