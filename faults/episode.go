@@ -26,7 +26,7 @@ const (
 const (
 	Sends     Evidence = "sends"      // the episode's first fault on a broker has had an effect, and Count more sends have ended
 	Acks      Evidence = "acks"       // Count more sends have been acknowledged
-	Replaced  Evidence = "replaced"   // a broker without a fault leads, and a send has been acknowledged
+	Replaced  Evidence = "replaced"   // a broker without a fault leads and, except during a repair, a send has been acknowledged
 	Struck    Evidence = "struck"     // the episode's blow has ended or paused all its victims
 	Healed    Evidence = "healed"     // no fault is active on a broker
 	Restarted Evidence = "restarted"  // the episode's victims have been started again, or resumed

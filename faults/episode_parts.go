@@ -72,7 +72,7 @@ const (
 
 	InRepair      = "in-repair"       // a stale broker is catching up over a thin link
 	InSlowRepair  = "in-slow-repair"  // its disk is slow too
-	TwiceInRepair = "twice-in-repair" // as InRepair, and the fault then strikes whoever leads as soon as the brokers serve
+	TwiceInRepair = "twice-in-repair" // as InRepair, and the fault then strikes whoever leads next
 )
 
 // The victims of the main fault. An episode of a single broker names none.

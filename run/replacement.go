@@ -27,9 +27,10 @@ func (m *Machine) countHealthyAcks(e *history.Event) {
 	}
 }
 
-// isReplaced reports whether a broker under no fault has led and served since a wait began.
+// isReplaced reports whether a broker under no fault has led and served since a wait began. In a repair, it need
+// not serve: the next fault is to meet a leader that is new, and all producers may be stuck at the former one.
 func (m *Machine) isReplaced(w *wait) bool {
-	if m.episodes.messages.Acks() == w.acks {
+	if m.episodes.messages.Acks() == w.acks && !m.episodes.current.repair.isUnderWay {
 		return false
 	}
 	m.pollSoon()

@@ -135,18 +135,18 @@ func (w *stepWriter) strikeRepair(stale string) {
 		w.add(first, victim)
 		return
 	}
-	serves := []faults.Condition{when(faults.Started, 0, w.plan.Phases.Recovery), when(faults.Replaced, 0, w.replacedWithin())}
+	isOver := []faults.Condition{when(faults.Started, 0, w.plan.Phases.Recovery), when(faults.Replaced, 0, w.replacedWithin())}
 	if !w.Blow.Spec().Ends { // the first victim returns just as the second is struck, so the majority changes
-		serves = first.Until
-		if len(serves) == 0 {
-			serves = []faults.Condition{when(faults.Elapsed, 0, first.For)}
+		isOver = first.Until
+		if len(isOver) == 0 {
+			isOver = []faults.Condition{when(faults.Elapsed, 0, first.For)}
 		}
 		first.For, first.Until = first.For+briefWithin, untilSteps(1)
 	}
 	w.add(first, victim)
 	second := w.blowInRepair(faults.VictimLeader)
 	second.Maybe = true
-	w.await(serves...)
+	w.await(isOver...)
 	w.add(second, faults.Source)
 }
 
