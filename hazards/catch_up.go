@@ -14,10 +14,14 @@ func catchUp() Hazard {
 		Example: "episodes: [{impairment: stale-follower, blow: kill, victim: leader}]",
 
 		Needs: needsOfRepair(faults.Partition, faults.Clog),
-		// A paused broker takes in much of what it misses before its links are limited.
+		// A paused broker takes in much of what it misses before its links are limited. A restart shows what
+		// the stale broker has stored of half a repair; the other repairs of a seed have the other faults.
 		Episodes: func(s Space) []Episode {
-			absences := oneOf(faults.Stopped, faults.Killed, faults.CutOff)
-			return []Episode{{Repair: &Repair{Absences: absences, IsStruck: true, Leads: !s.ReadsReplicas}}}
+			return []Episode{{Repair: &Repair{
+				Absences: oneOf(faults.Stopped, faults.Killed, faults.CutOff), IsFar: true, Leads: !s.ReadsReplicas,
+				Victims:    oneOf(faults.VictimStale, faults.VictimStale, faults.VictimStale, faults.VictimLeader),
+				MainFaults: oneOf(faults.Kill, faults.Stop, faults.Stop, faults.PowerLoss),
+			}}}
 		},
 		Blame: Blame{Suspect: func(s Suspect) bool {
 			return s.Hits == faults.Broker && slices.Contains(faults.StaleBrokers(), s.Impairment)

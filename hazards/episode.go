@@ -30,10 +30,12 @@ type Episode struct {
 
 // Repair holds what a hazard needs of an episode that makes a broker stale. An empty list allows every value.
 type Repair struct {
-	Stale    []string // The impairments.
-	Absences []string
-	IsStruck bool // It has a main fault.
-	Leads    bool // The stale broker leads afterwards.
+	Stale      []string // The impairments.
+	Absences   []string
+	Victims    []string      // One that is listed twice comes twice as often.
+	MainFaults []faults.Kind // If the space allows none of these, it has any other main fault.
+	IsFar      bool          // The stale broker misses as much as a repair can, so that the others may compact their logs.
+	Leads      bool          // The stale broker leads afterwards.
 }
 
 // SharedRestart is the name of a restart of all brokers, or 0 for an episode that shares none.

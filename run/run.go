@@ -172,7 +172,7 @@ const (
 	Release      // make the consumer Process answer those deliveries, or the producer return to its usual pace
 	ReadReplicas // read each replica of the workload's topic and its Channels -> ReplicasRead
 	Rush         // make the producer Process send up to Count extra messages, one right after another
-	RushLong     // like Rush, with messages that need many packets
+	RushLong     // like Rush, with several messages at once that need many packets
 	Flood        // make the producer Process send up to Count extra messages at full speed, some of them large
 	SeekLoss     // read the workload's topic to its end, without a line in the history -> LossFound, or no response
 	Postpone     // make the producer Process keep back the retries of some sends that get no answer

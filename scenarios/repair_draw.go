@@ -41,6 +41,7 @@ func (x episodeSpace) allowsRepair(e Episode) bool {
 	case e.Blow.Spec().CutsPower && x.reliesOnReplicas():
 	case e.Moment == faults.InSlowRepair && !x.allowsImpairment(faults.SlowDisk):
 	case e.Impairment == faults.StaleMetadataLeader && !x.has(target.MetadataLeader):
+	case e.Moment == faults.TwiceInRepair && e.Blow.Spec().Ends && restartsSlowly:
 	case e.Details.Again == faults.IsElected && restartsSlowly && x.target.MovesLeaders():
 	default:
 		return x.selects(e)
@@ -61,29 +62,43 @@ type repairDraw struct {
 func (x episodeSpace) drawRepair(need hazards.Repair, seed uint64, number int) (e Episode, found bool) {
 	d := &repairDraw{space: x, name: strconv.Itoa(number), turn: seed - 1, isPossible: x.allowsRepairs()}
 	d.Queue = faults.Waiting
-	blows, leads := repairBlows(), []string{faults.Leads, faults.Leads, faults.IsElected} // an election takes long
-	if need.IsStruck {
-		blows = without(blows, faults.None)
-	}
-	if !x.target.MovesLeaders() {
-		leads = without(leads, faults.Leads)
-	}
-	if !need.Leads {
-		leads = append(leads, "")
+	small, large := repairSizes()[0], slices.Max(repairSizes())
+	sizes := append(repairSizes(), small)
+	if need.IsFar {
+		sizes = []int{large}
 	}
 	drawAxis(d, "stale", &d.Impairment, orAll(need.Stale, faults.StaleBrokers()))
 	drawAxis(d, "absence", &d.Details.Error, orAll(need.Absences, faults.Absences()))
-	drawAxis(d, "size", &d.Details.Messages, repairSizes())
+	drawAxis(d, "size", &d.Details.Messages, sizes)
 	drawAxis(d, "moment", &d.Moment, repairMoments())
-	if d.Moment == faults.TwiceInRepair {
-		blows = without(blows, faults.None)
-	}
-	drawAxis(d, "blow", &d.Blow, blows)
+	drawAxis(d, "blow", &d.Blow, d.blowsFor(need))
 	if d.Blow != faults.None {
-		drawAxis(d, "victim", &d.Victim, []string{faults.VictimStale, faults.VictimLeader, faults.VictimLeader, faults.VictimFollower})
+		drawAxis(d, "victim", &d.Victim, orAll(need.Victims, append(repairVictims(), faults.VictimLeader)))
 	}
-	drawAxis(d, "leader", &d.Details.Again, leads)
+	drawAxis(d, "leader", &d.Details.Again, x.waysToLeadFor(need))
 	return d.Episode, d.isPossible
+}
+
+// blowsFor returns the main faults from which a repair draws.
+func (d *repairDraw) blowsFor(need hazards.Repair) []faults.Kind {
+	if wanted := allowedValues(d, &d.Blow, need.MainFaults); len(wanted) > 0 {
+		return wanted
+	}
+	if len(need.MainFaults) > 0 || d.Moment == faults.TwiceInRepair {
+		return without(repairBlows(), faults.None)
+	}
+	return repairBlows()
+}
+
+func (x episodeSpace) waysToLeadFor(need hazards.Repair) []string {
+	ways := []string{faults.Leads, faults.Leads, faults.IsElected} // an election takes long
+	if !x.target.MovesLeaders() {
+		ways = without(ways, faults.Leads)
+	}
+	if !need.Leads {
+		ways = append(ways, "")
+	}
+	return ways
 }
 
 func orAll(wanted, all []string) []string {
@@ -93,13 +108,20 @@ func orAll(wanted, all []string) []string {
 	return wanted
 }
 
-// drawAxis sets a field of the repair to the allowed value whose turn it is. Each round of turns has another
-// order, so that the axes meet in ever new combinations.
-func drawAxis[T comparable](d *repairDraw, axis string, field *T, values []T) {
-	allowed := slices.DeleteFunc(slices.Clone(values), func(value T) bool {
+// allowedValues returns the values that a field of the repair may have.
+func allowedValues[T any](d *repairDraw, field *T, values []T) []T {
+	before := *field
+	defer func() { *field = before }()
+	return slices.DeleteFunc(slices.Clone(values), func(value T) bool {
 		*field = value
 		return !d.space.allowsRepair(d.Episode)
 	})
+}
+
+// drawAxis sets a field of the repair to the allowed value whose turn it is. Each round of turns has another
+// order, so that the axes meet in ever new combinations.
+func drawAxis[T comparable](d *repairDraw, axis string, field *T, values []T) {
+	allowed := allowedValues(d, field, values)
 	if len(allowed) == 0 {
 		d.isPossible = false
 		return

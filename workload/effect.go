@@ -45,7 +45,7 @@ const (
 	EvRelease // a consumer answers those deliveries, and a producer returns to its usual pace
 	EvRush    // producer: start up to Count extra messages, each as soon as no send is under way
 
-	EvRushLong // producer: like EvRush, with payloads of LongSize
+	EvRushLong // producer: start up to Count extra messages of LongSize as fast as it may
 	EvFlood    // producer: start up to Count extra messages as fast as it may, and make some as large as the target accepts
 
 	EvPostpone // producer: keep back the retries of the next few sends that get no answer

@@ -32,7 +32,7 @@ type extra struct {
 	refused   int // the smallest large size that the target did not acknowledge, or 0
 }
 
-// startExtra starts the extra messages that are due. A flood uses all the producer's pending publishes.
+// startExtra starts the extra messages that are due. Only EvRush sends one at a time.
 func (p *Producer) startExtra(now int64, fx *Effects) {
 	for p.mayStartExtra() {
 		p.extra.left--
@@ -51,7 +51,7 @@ func (p *Producer) mayStartExtra() bool {
 		return false
 	}
 	isSending := func(m *outgoing) bool { return m.sending }
-	return p.extra.kind == EvFlood || !slices.ContainsFunc(p.open, isSending)
+	return p.extra.kind != EvRush || !slices.ContainsFunc(p.open, isSending)
 }
 
 // nextExtraSize returns the payload size of the next extra message, or 0 for a size of the plan.
