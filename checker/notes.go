@@ -13,6 +13,7 @@ func (c *Checker) note(e *history.Event) error {
 		(*Checker).deliveryNote,
 		(*Checker).topicNote,
 		(*Checker).drainNote,
+		(*Checker).agreementNote,
 		(*Checker).valueNote,
 		(*Checker).fileTrialNote,
 	}

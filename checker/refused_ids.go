@@ -18,6 +18,21 @@ type refusedIDs struct {
 	run      *run
 	suspects map[string]*refusedID // By the ID of the message.
 	recent   []*refusedID          // Those that no later ack has followed yet.
+	agreedAt int64                 // When the harness last found that all brokers follow one leader.
+}
+
+// agreementNote handles the notes that end a repair.
+func (c *Checker) agreementNote(e *history.Event) error {
+	if e.What == history.NoteReplicasDone || e.What == history.NoteLeaderSettled {
+		c.refusals.ids.agreedAt = e.T
+	}
+	return nil
+}
+
+// mayHaveTwoLeaders reports whether a deposed leader may not have noticed that at the given time. The tries that
+// it has taken are pending until it does.
+func (p *refusedIDs) mayHaveTwoLeaders(at int64) bool {
+	return p.run.onBrokers.any.since(max(at-p.run.cfg.Recovery, p.agreedAt), stalled|networkDown) != 0
 }
 
 // refusedID is the latest refusal of an ID.
@@ -71,7 +86,8 @@ func (p *refusedIDs) suspect(m *message, number int, previous *refusedID, e *his
 	}
 	p.suspects[m.String()] = x
 	// Otherwise the earlier try may wait at a leader that is about to be replaced.
-	if isOvertaken := m.producer.lastAck.sent > x.earlier; isOvertaken {
+	isOvertaken := m.producer.lastAck.sent > x.earlier
+	if isOvertaken && !p.mayHaveTwoLeaders(x.sent) {
 		p.recent = append(p.recent, x)
 	}
 }

@@ -19,7 +19,9 @@ func TestABrokerRefusesAnIDOnlyWhileATryIsPending(t *testing.T) {
 		overtaken = "5000 p1 attempt 3; 5001 p1 ack 3; 5002 o1 consume p1-3 @3;"
 		refused   = "6000 p1 attempt 2; 6001 p1 unknown 2 what=id-in-use;"
 		settled   = "7000 p1 attempt 4; 7001 p1 ack 4; 7002 o1 consume p1-4 @4;"
-		wrong     = cutOff + overtaken + refused + settled
+		repaired  = "4500 h leader-settled broker-1;"
+		wrong     = cutOff + repaired + overtaken + refused + settled
+		muchLater = "8100 p1 attempt 2; 8101 p1 unknown 2 what=id-in-use; 8200 p1 attempt 4; 8201 p1 ack 4; 8202 o1 consume p1-4 @4;"
 		givenUp   = "9000 p1 gave-up 2;"
 		arrives   = "8002 o1 consume p1-2 @2;"
 	)
@@ -33,7 +35,9 @@ func TestABrokerRefusesAnIDOnlyWhileATryIsPending(t *testing.T) {
 		{"stored by the earlier try", wrong + givenUp + arrives, false},
 		{"acked as a duplicate", wrong + "8000 p1 attempt 2; 8001 p1 ack 2 what=duplicate;" + arrives, false},
 		{"another error", strings.Replace(wrong, " what=id-in-use", "", 1) + givenUp, false},
-		{"before any later ack", cutOff + refused + settled + givenUp, false},
+		{"before any later ack", cutOff + repaired + refused + settled + givenUp, false},
+		{"soon after a partition", cutOff + overtaken + refused + settled + givenUp, false},
+		{"long after a partition", cutOff + overtaken + muchLater + givenUp, true},
 		{"during the fault", strings.Replace(wrong, "4000 h fault", "6500 h fault", 1) + givenUp, false},
 		{"just before a crash", wrong + "6100 h fault kill broker-2 effective 2; 6200 h fault kill broker-2 ended 2;" + givenUp, false},
 		{"before a later crash", wrong + "7100 h fault kill broker-2 effective 2; 7200 h fault kill broker-2 ended 2;" + givenUp, true},
