@@ -136,7 +136,7 @@ func endedEarly(dir string) bool {
 func loadRun(dir string, plan scenarios.Plan) (run reports.Run, untested string, err error) {
 	run = reports.Run{
 		ID: filepath.Base(dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
-		Command: page.ReplayCommand(dir), Omissions: plan.Omissions,
+		Command: page.ReplayCommand(dir), Omissions: plan.Omissions, Assumes: plan.Assumes(),
 	}
 	old, err := stored.ReadVerdict(dir)
 	switch {

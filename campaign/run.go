@@ -137,7 +137,7 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 		ID: filepath.Base(o.Dir), Scenario: plan.Scenario, Seed: plan.Seed, PlanHash: plan.Hash(),
 		World: o.World, Noise: o.Noise, Command: commandOnRelease(o.Command, plan.Target), Settings: o.Lineage.Settings, Shrunk: o.Lineage.Shrunk, Replayed: o.Lineage.Replayed,
 		Started: began.UTC().Format(time.RFC3339), Omissions: plan.Omissions, Subject: tested,
-		BuiltinApplication: demands.HasService && !demands.IsUsers,
+		Assumes: plan.Assumes(), BuiltinApplication: demands.HasService && !demands.IsUsers,
 	}
 	how, err := runners[o.World](ctx, plan, o, check) // plan.RunsIn refused an unknown world
 	settingsFiles := finishSubject()

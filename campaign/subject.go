@@ -136,6 +136,9 @@ func setupDigest(plan scenarios.Plan) string {
 	if p := plan.Workload.Program; p != nil {
 		setup = append(setup, p.Settings)
 	}
+	if image := plan.Workload.ClientImage(); image != "" {
+		setup = append(setup, image)
+	}
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", setup)))
 }
 

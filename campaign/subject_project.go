@@ -28,7 +28,8 @@ func addProject(s *subject.Subject, plan scenarios.Plan) (shared []string) {
 		s.AddParts(subject.Part{Name: "files at " + name, Digest: digest})
 	}
 	for name, digest := range id.Images {
-		s.AddParts(subject.Part{Name: "image " + name, Digest: digest, Installed: plan.Target.Image == ""}) // target.image is what the user ships
+		isShipped := plan.Target.Image != "" || name == plan.Workload.ClientImage()
+		s.AddParts(subject.Part{Name: "image " + name, Digest: digest, Installed: !isShipped})
 	}
 	if len(id.Paths)+len(id.Shared) > 0 {
 		s.AddUnverified("libraries that the project's builds download")

@@ -42,6 +42,7 @@ func (c *Checker) Certain() (list []Property) {
 		{BoundedStorage, c.storage.list},
 		{ComesBack, c.recoveries.certain()},
 		{Invariants, c.invariants.list},
+		{OrderByKey, c.keys.rule.list},
 		{AdminCalls, c.calls.list},
 		{LastValue, c.values.list},
 		{ConfirmedFinish, c.confirmed.list},

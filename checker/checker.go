@@ -27,6 +27,7 @@ type Checker struct {
 	corruption       noDataCorruption
 	phantoms         noPhantomMessages
 	ordering         messageOrdering
+	keys             keyOrder
 	loss             noDataLoss
 	producing        producerProgress
 	consuming        consumerProgress

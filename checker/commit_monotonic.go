@@ -16,7 +16,7 @@ func declareCommitMonotonic() declaration {
 			Slug: CommitMonotonic, Class: Safety,
 			Statement:  "a consumer group's committed offset never moves backwards or past a message that was not consumed",
 			Needs:      "some consumer must resume from a committed offset",
-			Exemptions: "no fault justifies a violation; with at-most-once delivery, a commit may be one message ahead; a commit may pass a message that retention or compaction may have removed",
+			Exemptions: "a consumer that a fault has held up may report a commit after a later one of another consumer; with at-most-once delivery, a commit may be one message ahead; a commit may pass a message that retention or compaction may have removed",
 			Headline:   "A consumer group's committed offset moved backwards or skipped a message",
 		},
 		causes: []Cause{
@@ -55,6 +55,9 @@ type groupLog struct {
 type groupProgress struct {
 	committed uint64 // Latest committed offset; all earlier messages are finished.
 	consumed  uint64 // Offset after the last consumed message.
+
+	committer   *consumer // The consumer that reported the latest commit, or nil.
+	committedAt int64
 }
 
 func (p *commitMonotonic) of(s *stream, l *log) *groupProgress {
@@ -76,8 +79,17 @@ func (p *commitMonotonic) consumed(s *stream, place place) {
 }
 
 // commits checks an offset whose commit the target confirmed.
-func (p *commitMonotonic) commits(s *stream, place place, e *history.Event) {
+//
+// A consumer that was held up may learn of its commit only after the next owner has committed more. If that
+// commit has really moved the offset back, the next assignment shows it.
+func (p *commitMonotonic) commits(s *stream, by *consumer, place place, e *history.Event) {
 	p.committed++
+	g := p.of(s, place.log)
+	isOvertaken := place.offset < g.committed && g.committer != nil && g.committer != by
+	if isOvertaken && p.excuse(by.onLink(anyBroker, g.committedAt-noticeLag, stalled|networkFault)) {
+		return
+	}
+	g.committer, g.committedAt = by, e.T
 	p.checkOffset(s, place, e, "was committed")
 }
 

@@ -21,7 +21,7 @@ const (
 type Stream struct {
 	Topic     string
 	Channel   string
-	Consumers []string // Names of the consumer processes. Order is checked only if there is exactly one.
+	Consumers []string // Names of the consumer processes. With several, order is checked only for each key.
 	Away      int64    // Longest time, in ns, that a consumer may deliberately accept no messages.
 	Late      bool     // The consumers start after the topic has messages; no delivery is expected until then.
 	Ephemeral bool     // The channel and its messages are deleted when its last consumer disconnects.
@@ -94,6 +94,12 @@ type Config struct {
 
 	// Stalls lists the known bugs that extend deadlines after a fault of an episode.
 	Stalls []faults.Stall
+
+	// Keys is the number of different message keys, or 0. Two messages share a key if their counters are
+	// equal modulo Keys.
+	Keys int
+	// OptionalKeys says that the producers may ignore the keys, so that a key may be in several partitions.
+	OptionalKeys bool
 
 	// HiddenRetries says that a client library may repeat a send by itself. A send that is acked
 	// as a duplicate may then have stored a copy.

@@ -94,6 +94,7 @@ func (c *Checker) arrive(m *message, s *stream, by *consumer, e *history.Event) 
 	c.drain.stranded.delivered(m, s)
 	if first {
 		c.ordering.firstConsume(m, s, by, conn, e)
+		c.keys.firstConsume(m, s, by, conn, e)
 		c.run.recordCatchUp(m, s)
 	}
 	if tracked {

@@ -169,6 +169,9 @@ func (h *hazardLog) delivered(m *message, d *delivery, by *consumer, conn *conne
 	if h.holds.isHeld(d) {
 		hold := h.holds.describe(d)
 		hold.Returned = by == d.by || h.holds.hasReturned(d)
+		if by != d.by && h.holds.lives[by.index].assignedAt > d.deliveredAt {
+			hold.ReassignedTo = by.name
+		}
 		tell(h, hold, func(o *hazards.Observer) func(hazards.Hold) { return o.Redelivered })
 	}
 }

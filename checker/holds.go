@@ -17,6 +17,7 @@ type consumerLife struct {
 	startedAt   int64
 	connectedAt int64 // Time of its latest start or connection to any broker.
 	diedAt      int64 // Time of its latest kill or crash; 0 if it had none.
+	assignedAt  int64 // Time when it was last assigned a partition.
 }
 
 func (h *holds) note(e *history.Event) {
@@ -28,6 +29,10 @@ func (h *holds) note(e *history.Event) {
 			if e.What == history.NoteStarted {
 				life.startedAt = e.T
 			}
+		}
+	case history.NoteAssigned:
+		if by := h.run.consumerByName[e.Src]; by != nil {
+			h.lives[by.index].assignedAt = e.T
 		}
 	case history.NoteExited, history.NoteCrashed:
 		if by := h.run.consumerByName[e.Target]; by != nil {
@@ -68,6 +73,8 @@ func (h *holds) describe(d *delivery) hazards.Hold {
 	const disturbing = anyDisruption &^ (machineStall | badDisk)
 	brokers := &h.run.onBrokers.any
 	return hazards.Hold{
+		Consumer:     d.by.name,
+		Since:        d.deliveredAt,
 		Shared:       len(h.run.streams[d.stream].consumers) > 1,
 		Died:         h.lives[d.by.index].diedAt >= d.deliveredAt,
 		LeaseIsOver:  h.run.leaseOver(d.leased, h.run.now),

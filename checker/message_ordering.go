@@ -105,10 +105,21 @@ func (s *stream) readAlone(by *consumer) bool {
 }
 
 func (p *messageOrdering) firstConsume(m *message, s *stream, by *consumer, conn *connection, e *history.Event) {
-	if p.run.cfg.Order == OrderNone || !s.readAlone(by) || e.Attempts == 0 || m.deferral > 0 || m.reopened {
+	if p.run.cfg.Order == OrderNone || !s.readAlone(by) || !isComparable(m, e) {
 		return
 	}
-	sent, o := m.firstAttempt(), p.orderOf(s, p.run.partition(s, e.Pos))
+	p.compare(p.orderOf(s, p.run.partition(s, e.Pos)), causeDeliveredOutOfOrder, m, s, by, conn, e)
+}
+
+// isComparable reports whether the first delivery of m has a place in the order.
+func isComparable(m *message, e *history.Event) bool {
+	return e.Attempts > 0 && m.deferral == 0 && !m.reopened
+}
+
+// compare checks the first delivery of m against the earlier ones that o summarizes, and adds it to them. A
+// violation has the given cause.
+func (p *messageOrdering) compare(o *partitionOrder, cause string, m *message, s *stream, by *consumer, conn *connection, e *history.Event) {
+	sent := m.firstAttempt()
 	overtaken := m.acked > 0 && m.ackedAt < o.newest
 	o.newest = max(o.newest, m.firstUnrefusedTry())
 	if e.Attempts > 1 || p.run.cfg.Order == OrderUndisturbed {
@@ -136,7 +147,7 @@ func (p *messageOrdering) firstConsume(m *message, s *stream, by *consumer, conn
 	p.checked++
 	p.separate(o, m)
 	if m.acked > 0 && m.ackedAt < o.attempted && !p.excuse(p.heldUp(m, by, conn, o)) {
-		violation := newViolation(e, causeDeliveredOutOfOrder,
+		violation := newViolation(e, cause,
 			"%s, acked at %s, was first delivered on %s at %s, but %s, sent later at %s, had already been delivered at %s",
 			e.ID, p.run.at(m.ackedAt), s, p.run.at(e.T), o.latest, p.run.at(o.attempted), p.run.at(o.delivered))
 		if m.fullyAckedBefore(o.attempted) {
@@ -278,6 +289,15 @@ func (p *messageOrdering) orderOf(s *stream, index int) *partitionOrder {
 	return &p.streams[s.index][index]
 }
 
+// addSuspects adds the violations that no second copy has explained.
+func (p *messageOrdering) addSuspects(found *findings) {
+	for _, x := range p.suspects {
+		if len(x.m.positions) == 1 && x.stream.ending.proven {
+			found.add(x.violation)
+		}
+	}
+}
+
 func (p *messageOrdering) result() rawResult {
 	j := rawResult{findings: p.run.conclude(&p.findings), exposure: counts{
 		"first-deliveries":                p.checked,
@@ -285,11 +305,7 @@ func (p *messageOrdering) result() rawResult {
 		"redeliveries-after-disconnect":   p.kept,
 	}}
 	j.checked = p.checked + p.excusable + p.kept - j.findings.excused.total()
-	for _, x := range p.suspects {
-		if len(x.m.positions) == 1 && x.stream.ending.proven {
-			j.findings.add(x.violation)
-		}
-	}
+	p.addSuspects(&j.findings)
 	switch {
 	case p.checked == 0 && p.separated == 0:
 		j.missing = append(j.missing, "order could not be checked, because no message was delivered on a channel with a single consumer")

@@ -81,7 +81,7 @@ func (c *Checker) progress(e *history.Event) error {
 	case !isLog:
 		return fmt.Errorf("position %.80q must have the form <partition>/<offset>", e.Pos)
 	case e.What == history.NoteCommitted:
-		c.committing.commits(s, place, e)
+		c.committing.commits(s, by, place, e)
 	default:
 		s.grant(reassignment, e.T, e.T)
 		c.exclusive.begins(s, by, place, e)

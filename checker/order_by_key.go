@@ -1,6 +1,9 @@
 package checker
 
-import "pestle/checker/internal/model"
+import (
+	"pestle/checker/internal/model"
+	"pestle/history"
+)
 
 // OrderByKey is the name (slug) of the property order-by-key.
 const OrderByKey = "order-by-key"
@@ -14,9 +17,9 @@ func declareOrderByKey() declaration {
 	return declaration{
 		Entry: Entry{
 			Slug: OrderByKey, Class: Safety,
-			Statement:  "messages with one key share a partition, and an ordered channel first delivers them in the order in which they were published",
-			Needs:      "an ordered channel must deliver two messages with the same key",
-			Exemptions: "redeliveries are not compared; under a limit on attempts, a fault may bring back an earlier message that had become a dead letter",
+			Statement:  "messages with one key share a partition, and one that was acked before another was sent has its first delivery first, whichever consumers of an ordered channel or a consumer group get them",
+			Needs:      "an ordered channel, or a channel of a workload with workload.keys, must deliver two messages with the same key",
+			Exemptions: "redeliveries are not compared; under a limit on attempts, a fault may bring back an earlier message that had become a dead letter; with workload.keys, the exemptions of message-ordering apply, and with at-most-once delivery, a consumer that a fault has held up may be overtaken by another",
 			Headline:   "Messages with one key were not delivered in order",
 		},
 		causes: []Cause{
@@ -28,4 +31,93 @@ func declareOrderByKey() declaration {
 			{OrderByKey, "pairs-checked", "pairs of messages with one key checked", "pair of messages with one key checked"},
 		},
 	}
+}
+
+// keyOrder checks the keys of the workload's topic. It applies the rule of messageOrdering to the messages of each
+// key, on every channel. The reference model checks the keys of the side topics.
+//
+// A log keeps that order through any rebalance, because a consumer reads on from an offset below which every
+// message has been delivered.
+type keyOrder struct {
+	rule  messageOrdering
+	lanes map[keyLane]*laneOrder
+	homes map[uint64]*keyHome // By key.
+	pairs int64
+}
+
+// keyLane identifies the messages with one key in one partition, as one channel gets them.
+type keyLane struct {
+	groupLog
+	key uint64
+}
+
+type laneOrder struct {
+	partitionOrder
+	reader *consumer // The consumer that had the latest first delivery.
+}
+
+// keyHome is the partition in which a key was first seen.
+type keyHome struct {
+	log     *log
+	first   messageID
+	isSplit bool // The key has been reported.
+}
+
+func (p *keyOrder) firstConsume(m *message, s *stream, by *consumer, conn *connection, e *history.Event) {
+	r := p.rule.run
+	if r.cfg.Keys == 0 || !isComparable(m, e) {
+		return
+	}
+	key := m.counter % uint64(r.cfg.Keys)
+	if place, isLog := r.placeOf(s.topic, e.Pos); isLog && !r.cfg.OptionalKeys {
+		p.checkHome(key, m, place, e)
+	}
+	lane := p.laneOf(keyLane{groupLog{s.index, r.partition(s, e.Pos)}, key})
+	previous := lane.reader
+	lane.reader = by
+	isOvertaken := m.acked > 0 && m.ackedAt < lane.attempted
+	if r.cfg.AtMostOnce && isOvertaken && previous != by && p.rule.excuse(by.onLink(anyBroker, m.firstAttempt(), stalled|networkFault)) {
+		lane.reader = previous // It had committed the message, so the next owner began after it.
+		return
+	}
+	before := p.rule.checked
+	p.rule.compare(&lane.partitionOrder, causeKeyOutOfOrder, m, s, by, conn, e)
+	if previous != nil {
+		p.pairs += p.rule.checked - before
+	}
+}
+
+func (p *keyOrder) laneOf(id keyLane) *laneOrder {
+	if p.lanes == nil {
+		p.lanes = map[keyLane]*laneOrder{}
+	}
+	if p.lanes[id] == nil {
+		p.lanes[id] = &laneOrder{}
+	}
+	return p.lanes[id]
+}
+
+// checkHome reports a key, once, whose messages are in two partitions.
+func (p *keyOrder) checkHome(key uint64, m *message, place place, e *history.Event) {
+	if p.homes == nil {
+		p.homes = map[uint64]*keyHome{}
+	}
+	home := p.homes[key]
+	switch {
+	case home == nil:
+		p.homes[key] = &keyHome{log: place.log, first: m.messageID}
+	case home.log != place.log && !home.isSplit:
+		home.isSplit = true
+		p.rule.add(newViolation(e, causeKeySplit, "%s was delivered from partition %s at %s, but %s, which also has the key key-%d, from partition %s",
+			e.ID, place.name, p.rule.run.at(e.T), home.first, key, home.log.name))
+	}
+}
+
+func (p *keyOrder) result() rawResult {
+	j := rawResult{findings: p.rule.clone(), checked: p.pairs, exposure: counts{"pairs-checked": p.pairs}}
+	p.rule.addSuspects(&j.findings)
+	if p.pairs == 0 {
+		j.missing = append(j.missing, "no channel delivered two messages with one key")
+	}
+	return j
 }

@@ -119,10 +119,15 @@ func (c *Checker) modelRows() []propertyRow {
 			return c.modelResult(d, report)
 		}, d}
 	}
+	ofKeys := row(declareOrderByKey())
+	ofKeys.shared = &c.keys.rule.run
+	if c.cfg.Keys > 0 { // Such a workload has no side topics for the model.
+		ofKeys.evaluate = c.keys.result
+	}
 	return []propertyRow{
 		row(declareConservation()),
 		row(declareRetrySpacing()),
-		row(declareOrderByKey()),
+		ofKeys,
 		row(declareOneOwner()),
 		row(declareMulticastCompleteness()),
 		row(declareReplayCompleteness()),

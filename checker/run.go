@@ -122,15 +122,16 @@ type consumer struct {
 	links       brokerScopes // Excuses of the consumer's link to each broker.
 	present     bool         // The process has started or consumed.
 	announced   bool         // The history records the starts of the process.
-	index       int          // Index in run.consumers.
-	streams     []*stream    // Channels that the consumer reads; usually one.
-	abandonment *fault       // The latest fault that has made it leave a connection without telling the broker.
-	killed      bool         // The process was killed and has not consumed since.
-	startedAt   int64        // Time of the latest start of the process; 0 if unknown.
-	heldUntil   int64        // Time until which the harness has kept the consumer from answering; never while it still does.
-	hungUp      int64        // Time when the consumer last closed a connection deliberately.
-	ready       int64        // Highest RDY count that the consumer uses; 0 if unknown.
-	credit      credit       // Latest change of the RDY count.
+	name        string
+	index       int       // Index in run.consumers.
+	streams     []*stream // Channels that the consumer reads; usually one.
+	abandonment *fault    // The latest fault that has made it leave a connection without telling the broker.
+	killed      bool      // The process was killed and has not consumed since.
+	startedAt   int64     // Time of the latest start of the process; 0 if unknown.
+	heldUntil   int64     // Time until which the harness has kept the consumer from answering; never while it still does.
+	hungUp      int64     // Time when the consumer last closed a connection deliberately.
+	ready       int64     // Highest RDY count that the consumer uses; 0 if unknown.
+	credit      credit    // Latest change of the RDY count.
 
 	connections []*connection // Newest connection to each broker, by broker number.
 	connected   int           // Number of open connections.
@@ -160,7 +161,7 @@ func newRun(cfg *Config) *run {
 		for _, name := range declared.Consumers {
 			c := r.consumerByName[name]
 			if c == nil {
-				c = &consumer{index: len(r.consumers), ready: int64(cfg.Ready[name])}
+				c = &consumer{name: name, index: len(r.consumers), ready: int64(cfg.Ready[name])}
 				r.consumers = append(r.consumers, c)
 				r.consumerByName[name] = c
 			}

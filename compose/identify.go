@@ -31,6 +31,9 @@ func Identify(ctx context.Context, plan scenarios.Plan) (Identity, error) {
 		return id, err
 	}
 	id.Images = map[string]string{}
+	if client := plan.Workload.ClientImage(); client != "" {
+		contents.Images = append(contents.Images, client)
+	}
 	for _, name := range contents.Images {
 		if image, err := engine.describeImage(ctx, name); err == nil { // a FROM line may also name a stage
 			id.Images[name] = image.ID
@@ -57,5 +60,5 @@ func PullImages(ctx context.Context, plan scenarios.Plan, progress func(string))
 	if progress == nil {
 		progress = func(string) {}
 	}
-	return projectError(plan, errors.Join(engine.pullMissing(ctx, c, progress), engine.Close()))
+	return projectError(plan, errors.Join(engine.pullImages(ctx, plan, c, progress), engine.Close()))
 }

@@ -37,6 +37,9 @@ func projectError(plan scenarios.Plan, err error) error {
 	if err != nil && strings.Contains(err.Error(), "failed to mount local volume") && plan.Compose.Allows(scenarios.AllowPowerLoss) {
 		return setup.Error(setup.Target, err, "The engine cannot mount the disks that lose power. Check it with pestle doctor, or remove power-loss from compose.allow.")
 	}
+	if errors.Is(err, errClientImage) { // it says what to do
+		return setup.Error(setup.Target, err, "")
+	}
 	if plan.Target.Image != "" {
 		return imageError(err)
 	}
@@ -130,7 +133,7 @@ func (r *launcher) createProject(ctx context.Context) error {
 		Trace: r.traced, ClientPorts: r.copy.ClientPorts(ctx),
 	}
 	r.warnOfPauses()
-	err := r.engine.pullMissing(ctx, r.copy, r.Progress)
+	err := r.engine.pullImages(ctx, r.Plan, r.copy, r.Progress)
 	if built := r.copy.Builders(); err == nil && len(built) > 0 {
 		r.Progress("building " + strings.Join(built, ", "))
 		err = r.copy.Build(ctx, site.Name, o.labels)
@@ -176,8 +179,11 @@ func (r *launcher) warnOfPauses() {
 	}
 }
 
-// pullMissing pulls the images that the engine lacks. A tag that exists is never updated.
-func (e *Engine) pullMissing(ctx context.Context, c *stack.Copy, progress func(string)) error {
+// pullImages pulls the images of a plan that the engine lacks. A tag that exists is never updated.
+func (e *Engine) pullImages(ctx context.Context, plan scenarios.Plan, c *stack.Copy, progress func(string)) error {
+	if err := e.pullClientImage(ctx, plan.Workload.ClientImage(), progress); err != nil {
+		return err
+	}
 	var missing []*stack.Service
 	for _, s := range c.Selected {
 		if c.Builder(s) != nil {

@@ -153,6 +153,9 @@ func (h *projectHost) createClient(ctx context.Context, p *pod) error {
 	if err != nil {
 		return err
 	}
+	if image := h.layout.Plan.Workload.ClientImage(); image != "" {
+		return h.objects.createInClientImage(ctx, p, image, command)
+	}
 	if h.task.OnClock {
 		p.process.pipe = commandPipe(p.Name)
 	}
@@ -219,10 +222,13 @@ func (h *projectHost) Start(process string) error {
 // Signal implements driver.Host. A service is paused and stopped as Compose would do it.
 func (h *projectHost) Signal(process string, signal syscall.Signal) error {
 	s := h.serviceOf(process)
+	pausesOrResumes := signal == syscall.SIGSTOP || signal == syscall.SIGCONT
 	switch {
+	case s == nil && pausesOrResumes && h.layout.Plan.Workload.ClientImage() != "": // a signal would miss the client program
+		return h.byName[process].process.freeze(h.ctx, signal == syscall.SIGSTOP)
 	case s == nil || signal == syscall.SIGKILL:
 		return h.podGroup.Signal(process, signal)
-	case signal == syscall.SIGSTOP || signal == syscall.SIGCONT:
+	case pausesOrResumes:
 		return s.pod.process.freeze(h.ctx, signal == syscall.SIGSTOP)
 	}
 	if err := s.pod.process.await(h.ctx); err != nil {
@@ -240,7 +246,8 @@ func (h *projectHost) Signal(process string, signal syscall.Signal) error {
 // untested returns a gap for each kind of fault that did less than the plan says.
 func (h *projectHost) untested() []gap.Gap {
 	list := gap.Skips(h.unwrittenDisks())
-	if slices.ContainsFunc(h.services, func(s *service) bool { return s.pod.process.unfrozen.Load() }) {
+	keptRunning := func(p *pod) bool { return p.process.unfrozen.Load() }
+	if slices.ContainsFunc(h.pods, keptRunning) || slices.ContainsFunc(h.services, func(s *service) bool { return keptRunning(s.pod) }) {
 		list = append(list, gap.NotInjected(string(faults.Pause), h.engine.cannotFreeze()))
 	}
 	return list

@@ -31,7 +31,7 @@ const (
 	Healed    Evidence = "healed"     // no fault is active on a broker
 	Restarted Evidence = "restarted"  // the episode's victims have been started again, or resumed
 	Started   Evidence = "started"    // each of them has then become ready, or has exited
-	TakenOver Evidence = "taken-over" // other consumers have got the messages that the fault's target held
+	TakenOver Evidence = "taken-over" // other consumers have got the messages that the episode's struck consumer held
 	Long      Evidence = "long"       // the producers send long messages, and Count more sends have been acknowledged
 	Answered  Evidence = "answered"   // the consumers have answered the messages that they held
 	Served    Evidence = "served"     // the brokers serve every client again

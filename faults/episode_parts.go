@@ -84,7 +84,8 @@ const (
 	VictimAll      = "all"
 	VictimEach     = "each" // all brokers, one at a time
 	VictimConsumer = "consumer"
-	VictimStale    = "stale" // the broker that is being repaired
+	VictimMember   = "member" // a consumer that shares partitions with others, and then joins them again
+	VictimStale    = "stale"  // the broker that is being repaired
 )
 
 // LargeBacklog is the number of unfinished messages from which a backlog is large.

@@ -59,6 +59,8 @@ type Recipe struct {
 	Model     string      // The model of a power loss.
 	Reboots   bool        // The second fault is a power loss, as soon as the brokers are started.
 	AtWriting bool        // The second fault comes at the first write of messages.
+
+	MovesCoordinator bool // The broker that coordinates the victim's group is paused meanwhile.
 }
 
 // Seeds says which seeds have an episode.
@@ -79,6 +81,7 @@ type Space struct {
 	SeesLeader       bool // A fault can name the leader of a cluster.
 	Repairs          bool // An episode can make the leader stale.
 	ReadsReplicas    bool
+	SharesPartitions bool          // The consumers of a channel share the partitions of the topic.
 	MainFaults       []faults.Kind // Those that the world can inject, and the system promises to survive.
 	Restart          faults.Kind   // A kill, or a stop if the system loses messages in any kill.
 	ReliesOnReplicas bool          // Only one broker at a time may lose power.

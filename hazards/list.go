@@ -28,6 +28,7 @@ var all = []Hazard{
 	divergedLog(),
 	catchUp(),
 	leaderReturn(),
+	rebalance(),
 }
 
 // All returns the hazards, in the order in which results list them.

@@ -62,6 +62,7 @@ func TestStaticNoSourceOutsideNamesAHazard(t *testing.T) {
 		"redelivery":    {"broker/step/point.go", "faults/points.go", "run/generator/aim.go"},
 		"catch-up":      {"history/admin.go"},
 		"redeploy":      {"faults/fault.go"},
+		"rebalance":     {"scenarios/side_topics.go", "systems/internal/rabbitmq/actions.go", "systems/target/capability.go", "systems/target/rabbitmq.go"},
 		"power-loss":    {"*"},
 		"partition":     {"*"},
 	}

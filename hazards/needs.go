@@ -41,6 +41,8 @@ type Setup struct {
 	Leases      bool // The brokers take an unanswered message back after a time.
 	Delays      bool // A client can defer a message, or requeue one with a delay.
 
+	SharesPartitions bool // The consumers of a channel share the partitions of the topic.
+
 	// Disclaims returns a sentence if the vendor says that even its durable setup does not survive a fault.
 	Disclaims  func(Fragility) string
 	NoSyncs    string // a clause: this release cannot sync its writes

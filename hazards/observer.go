@@ -103,6 +103,10 @@ type Received struct {
 
 // Hold is a delivery that its consumer has not answered, and what has happened since.
 type Hold struct {
+	Consumer     string
+	Since        int64  // The time of the delivery.
+	ReassignedTo string // Another consumer that has been assigned a partition since, and now gets the message, or "".
+
 	Shared       bool // The channel has several consumers.
 	Died         bool // The consumer has died.
 	Returned     bool // It has come back before the message did.

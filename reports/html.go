@@ -331,6 +331,7 @@ func facts(run Run, plan scenarios.Plan) []fact {
 		{"world", run.World},
 		{"target", describeTarget(plan, env)},
 		{"client", run.Client.describe()},
+		{"assumes", run.Assumes},
 		{"producers", describeProducers(plan)},
 		{"consumers", describeConsumers(plan)},
 		{"first ack after", FailoverWords(run.Failovers)},

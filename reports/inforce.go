@@ -120,6 +120,14 @@ func (s *summary) settingsInForce() (text string) {
 	return text
 }
 
+// assumptions returns the summary's line about the clients to which the result applies.
+func (s *summary) assumptions() string {
+	if s.run.Assumes == "" {
+		return ""
+	}
+	return labelled("assumes", s.run.Assumes)
+}
+
 func onBrokers(row target.InForce) string {
 	if len(row.Brokers) == 0 {
 		return ""

@@ -36,6 +36,7 @@ type Run struct {
 	Replayed bool     // the plan is that of an earlier run
 
 	Subject   *subject.Subject // what was tested; nil if it was not recorded
+	Assumes   string           // a phrase for the clients to which the result applies, or ""
 	Setup     *target.Setup    // the settings that were in force; nil if none were read
 	KnownBugs []KnownBug       // the violations that match a known bug of the system
 

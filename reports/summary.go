@@ -398,7 +398,7 @@ func (s *summary) footer() string {
 	if repeat := s.run.ExactRepeat; repeat != nil {
 		b.WriteString(labelled("repeated", repeat.Sentence()))
 	}
-	b.WriteString(s.settingsInForce() + s.episodes() + s.hazards() + s.omissions() + s.knownBugs())
+	b.WriteString(s.settingsInForce() + s.assumptions() + s.episodes() + s.hazards() + s.omissions() + s.knownBugs())
 	for _, note := range s.Notes {
 		b.WriteString(labelled("note", note))
 	}

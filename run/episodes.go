@@ -57,6 +57,7 @@ type episode struct {
 	struckAt   int64      // when its first blow took effect, or 0
 	met        int64      // number of messages that were then in its state
 	told       []*process // the clients that have left their usual pace for it
+	holder     *process   // the consumer that it strikes, once that is chosen
 
 	disturbedAt int64 // when its latest fault on a broker or a link ended, or its latest kill of a consumer took effect
 
@@ -66,6 +67,7 @@ type episode struct {
 	settling                settling
 	failover                failoverWait
 	repair                  repair
+	rejoin                  rejoin
 }
 
 func newEpisodes(plan scenarios.Plan) episodes {
@@ -154,7 +156,7 @@ func (m *Machine) mayPass(s episodeStep) bool {
 	if len(s.faults) > 0 {
 		return m.mayStart(s)
 	}
-	if !m.finishRepair() || !m.closeEpisode() {
+	if !m.finishRepair() || !m.awaitRejoin() || !m.closeEpisode() {
 		return false
 	}
 	m.endEpisode()
@@ -253,7 +255,7 @@ func (m *Machine) episodeFaultTookEffect(a *action, at int64) {
 		e.impairedAt = cmp.Or(e.impairedAt, m.now)
 	}
 	e.disturbedAt = m.now
-	strikesConsumer := e.Victim == faults.VictimConsumer && a.on.Role == faults.Consumer
+	strikesConsumer := e.StrikesConsumer() && a.on.Role == faults.Consumer
 	switch {
 	case e.Repairs():
 		isMainFault := e.repair.isUnderWay && a.fault.Kind == e.Blow || e.Blow == faults.None && a.fault.MetersRepair()
@@ -363,18 +365,19 @@ func (m *Machine) hasFellowConsumer(p *process) bool {
 	return len(consumers) > 1 && slices.Contains(consumers, p)
 }
 
-// aimAtHolder gives a kill for good, or the pause of a consumer, to the consumer that holds the most messages. A broker may
+// aimAtHolder gives the main fault of an episode that strikes a consumer to the one that holds the most messages. A broker may
 // deliver to only one consumer of a channel.
 func (m *Machine) aimAtHolder(s episodeStep) {
 	channel := m.episodes.current.Channel
 	consumers := m.consumersOf(channel)
-	needsHolder := s.faults[0].ForGood || m.episodes.current.FreezesConsumer()
+	needsHolder := s.faults[0].ForGood || m.episodes.current.StrikesConsumer() && !s.faults[0].OnBroker()
 	if !needsHolder || len(consumers) == 0 {
 		return
 	}
 	held := func(p *process) int64 { return m.episodes.messages.Held(channel, p.Name) }
 	holder := slices.MaxFunc(consumers, func(a, b *process) int { return cmp.Compare(held(a), held(b)) })
 	m.scheduler.Redirect(s.faults[0].Ref, holder.Name)
+	m.episodes.current.holder = holder
 }
 
 // describeEpisode returns a phrase for the episode in progress, or "".

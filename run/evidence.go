@@ -99,6 +99,10 @@ func (m *Machine) prepare(c faults.Condition) {
 		m.tellForEpisode(producers, Effect{Kind: RushLong, Count: int(c.Count)})
 	case faults.Repairing:
 		e.repair.isUnderWay = true
+	case faults.TakenOver:
+		if e.Rebalances() {
+			m.releaseOtherMembers()
+		}
 	case faults.Answered:
 		m.tellForEpisode(m.clients(faults.Consumer), Effect{Kind: Release})
 	}
@@ -196,7 +200,7 @@ func (m *Machine) holds(c faults.Condition, w *wait, ending *action) bool {
 	case faults.Repaired:
 		return e.repair.stage == repaired
 	case faults.TakenOver:
-		return ending == nil || ledger.Held(e.Channel, ending.on.Name) == 0
+		return e.holder == nil || ledger.Held(e.Channel, e.holder.Name) == 0
 	}
 	return true
 }

@@ -70,7 +70,7 @@ func (m *Machine) advanceFaults() {
 		}
 		m.scheduler.Lead(faults.Cluster{
 			Leader: m.survey.Leader, Metadata: m.survey.Metadata, Brokers: m.members(),
-			Channel: m.survey.Channels[m.plan.WatchedChannel()], Stale: m.episodes.current.repair.stale, Latest: m.episodes.latestLeader,
+			Channel: m.survey.Channels[m.watchedChannel()], Stale: m.episodes.current.repair.stale, Latest: m.episodes.latestLeader,
 		})
 	}
 	m.survey = nil

@@ -48,7 +48,7 @@ func (m *Machine) mayKeepBacklog() bool {
 	next := m.plan.Episodes[steps[0].episode-1]
 	needsEmptyQueue := func(s episodeStep) bool { return m.plan.Episodes[s.episode-1].Queue == faults.Empty }
 	hitsBroker := next.Blow != faults.None || next.Repairs()
-	return hitsBroker && next.Victim != faults.VictimConsumer && !slices.ContainsFunc(steps, needsEmptyQueue)
+	return hitsBroker && !next.StrikesConsumer() && !slices.ContainsFunc(steps, needsEmptyQueue)
 }
 
 func (k *keptBacklog) isLeaving() bool {

@@ -148,6 +148,8 @@ func eventOf(text string, now int64) (ev Event, lines []history.Event) {
 		line(history.Event{Ev: history.Ack, Src: "producer-1", ID: words[1]})
 	case "delivered":
 		line(history.Event{Ev: history.Consume, Src: words[2], Channel: "a", ID: words[1]})
+	case "assigned":
+		line(history.Event{Ev: history.Note, What: history.NoteAssigned, Src: words[1], Channel: "a"})
 	case "began":
 		line(history.Event{Ev: history.Note, What: history.NoteStarted, Src: words[1], Try: max(n, 1)})
 	case "sentinel":

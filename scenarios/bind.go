@@ -105,12 +105,17 @@ func settingsOf(v form.Values, t Target) map[string][]string {
 		case v.Keys.Must(path).Shape == form.Number:
 			all[k] = []string{form.FormatInt(v.Number(path))}
 		default:
-			all[k] = slices.DeleteFunc(slices.Clone(v.List(path, nil)), func(value string) bool {
+			var values []string
+			for _, value := range v.List(path, nil) {
+				values = append(values, t.Canonical(k, value))
+			}
+			values = distinct(values)
+			all[k] = slices.DeleteFunc(slices.Clone(values), func(value string) bool {
 				_, tooOld := t.TooOldFor(k, value)
 				return tooOld
 			})
 			if len(all[k]) == 0 {
-				all[k] = v.List(path, nil)
+				all[k] = values
 			}
 		}
 	}
@@ -119,13 +124,18 @@ func settingsOf(v form.Values, t Target) map[string][]string {
 
 // defaultProperties returns the seven core properties, minus those that this workload
 // cannot check. Message ordering needs a channel with a single consumer. Consumer progress
-// needs undeferred messages, and consumers that run during fault injection.
+// needs undeferred messages, and consumers that run during fault injection. A scenario that asks
+// for keys also requires their order.
 func defaultProperties(v form.Values) []string {
 	ordered := false
 	for i := range v.Count("workload.channels") {
 		ordered = ordered || v.Number("workload.channels."+strconv.Itoa(i)+".consumers") == 1
 	}
-	return slices.DeleteFunc(checker.Core(), func(p string) bool {
+	all := checker.Core()
+	if v.Span(keysKey).Hi > 0 {
+		all = append(all, checker.OrderByKey)
+	}
+	return slices.DeleteFunc(all, func(p string) bool {
 		return p == checker.MessageOrdering && !ordered || p == checker.ConsumerProgress && (defersAll(v) || v.Text("workload.consume") == "after-chaos")
 	})
 }

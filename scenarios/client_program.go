@@ -21,6 +21,7 @@ type ClientProgram struct {
 	Dir      string            `json:"dir"`                // Absolute path of its working directory. The plan hash ignores it.
 	Env      map[string]string `json:"env,omitempty"`      // Variables that are added to its environment.
 	Settings map[string]string `json:"settings,omitempty"` // Values that it gets in hello, in addition to the target's settings.
+	Image    string            `json:"image,omitempty"`    // The container image in which it runs, or "" for this machine.
 
 	StartWithin int64 `json:"start_within"` // Time that it has to answer hello.
 }
@@ -28,6 +29,7 @@ type ClientProgram struct {
 const (
 	clientKey        = "workload.client"
 	clientCommandKey = clientKey + ".command"
+	clientImageKey   = clientKey + ".image"
 
 	maxClientValues = 256
 	// maxClientStart is less than the time that the harness gives a process to become ready.
@@ -38,7 +40,8 @@ func clientProgramKeys() []form.Key {
 	const mapping = "a mapping of names to single values"
 	return []form.Key{
 		{Path: clientCommandKey, Shape: form.Command, Lo: 1, Hi: form.MaxCommandWords, Required: true, About: "Your client program and its arguments. No shell reads them. The program runs in the directory of the scenario file, or in the current directory if --set gives the command. Pestle replaces {here} with that directory, {role} with producer or consumer, and {release} with the directory of the target's installed release."},
-		{Path: clientKey + ".env", Shape: form.Any, Form: mapping, About: "Variables that are added to the program's environment. The values can have the same placeholders as the command. The program also inherits your environment."},
+		{Path: clientImageKey, Shape: form.Text, Hi: maxPath, About: "The container image that has your client program, for brokers from target.image or a Compose project. The command replaces the image's entry point, and runs as root in the image's working directory, for which {here} and {release} then stand."},
+		{Path: clientKey + ".env", Shape: form.Any, Form: mapping, About: "Variables that are added to the program's environment. The values can have the same placeholders as the command. The program also inherits your environment, or that of its image."},
 		{Path: clientKey + ".settings", Shape: form.Any, Form: mapping, About: "Values that the program gets as strings in its hello request, together with target.settings."},
 		{Path: clientKey + ".start_within", Shape: form.Duration, Lo: second, Hi: maxClientStart, Default: "1m", About: "The time that the program has to answer hello."},
 	}
@@ -52,7 +55,7 @@ func bindClientProgram(v form.Values, root *form.Node) (*ClientProgram, error) {
 	}
 	r, client := newReader(v), root.At("workload").At("client")
 	p := &ClientProgram{
-		Command: v.List(clientCommandKey, nil), StartWithin: v.Number(clientKey + ".start_within"),
+		Command: v.List(clientCommandKey, nil), Image: v.Text(clientImageKey), StartWithin: v.Number(clientKey + ".start_within"),
 		Env: r.Mapping(clientKey+".env", client.At("env")), Settings: r.Mapping(clientKey+".settings", client.At("settings")),
 	}
 	if key, why := p.contradiction(); key != "" {
@@ -68,6 +71,8 @@ func (p *ClientProgram) contradiction() (key, why string) {
 		return key, why
 	case p.StartWithin < second || p.StartWithin > maxClientStart:
 		return "start_within", "must be from 1s to " + form.FormatDuration(maxClientStart)
+	case p.Image != "" && !target.ValidImage(p.Image):
+		return "image", fmt.Sprintf("is %.100q; write the name of an image, such as my-client:1.0", p.Image)
 	case len(p.Settings) > maxClientValues:
 		return "settings", fmt.Sprintf("has %d values; at most %d are allowed", len(p.Settings), maxClientValues)
 	}
@@ -113,9 +118,23 @@ func (p Plan) HasClientProgram() bool {
 	return p.Workload.Program != nil || p.Target.Description != nil
 }
 
-// clientProgramRunsIn returns an error if a client program cannot run in the given world.
-func clientProgramRunsIn(world string) error {
+// ClientImage returns the image in which the producers and consumers run, or "" if it is not the user's.
+func (w Workload) ClientImage() string {
+	if w.Program == nil {
+		return ""
+	}
+	return w.Program.Image
+}
+
+// clientProgramRunsIn returns an error if a client program cannot run in the given world, beside the target.
+// image is "" for a program of this machine.
+func clientProgramRunsIn(world string, t Target, image string) error {
 	switch {
+	case image != "" && !t.InProject():
+		return fmt.Errorf("%s needs brokers in containers of their own; set target.image or compose.files, or remove it", clientImageKey)
+	case image != "": // the target decides the world
+	case t.InProject():
+		return fmt.Errorf("the containers do not have your client program; put it into an image, and name that in %s", clientImageKey)
 	case worlds.IsSimulated(world):
 		return fmt.Errorf("the sim world starts no processes, so it cannot run your client program; use --world process")
 	case !worlds.Has(world, worlds.UserPrograms):

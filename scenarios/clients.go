@@ -17,6 +17,25 @@ func (w Workload) Channels() []string {
 	return w.channels()
 }
 
+// Assumes returns a phrase for the clients to which the plan's result applies, or "" if the clients are the
+// user's own, or have no choice.
+func (p Plan) Assumes() string {
+	if p.HasClientProgram() || !testsBroker(p.Target, p.Workload) {
+		return ""
+	}
+	return p.Target.Assumes()
+}
+
+// Assumes is Plan.Assumes for the first size of the cluster, and the first value of each setting.
+func (s Scenario) Assumes() string {
+	if len(s.nodes) == 0 { // a mix has no target of its own
+		return ""
+	}
+	p := Plan{Target: s.withNodes(s.nodes[0]).Target, Workload: s.most}
+	p.Workload.Program = s.program
+	return p.Assumes()
+}
+
 // checkIdempotent returns an error if the workload is idempotent, and its client cannot be that
 // with the target.
 func (w Workload) checkIdempotent(t Target) error {
@@ -42,7 +61,7 @@ func (p Plan) Client(name string) (workload.Config, error) {
 		if producer.Name == name {
 			config := workload.ProducerConfig{
 				ProducerPlan: producer, Topic: w.Topic, Channels: w.Channels(), MsgTimeout: w.MsgTimeout,
-				Tries: w.Tries, Backoff: w.Backoff, Timeout: w.Timeout, Input: demands.Input, Caller: demands.OwnInputs,
+				Tries: w.Tries, Backoff: w.Backoff, Timeout: w.Timeout, Keys: w.Keys, Input: demands.Input, Caller: demands.OwnInputs,
 			}
 			return config, nil
 		}

@@ -110,7 +110,7 @@ func (s Scenario) checkWorkload() error {
 	if w.Client != "" && w.Client != target.OverHTTP && w.Client != target.ByCommand && slices.ContainsFunc(features(), func(f feature) bool { return !s.switchedOff("features." + f.name) }) {
 		return s.contradiction("features", "cannot be used with workload.client: %s, whose behaviour Pestle cannot change", w.Client)
 	}
-	return firstError(s.checkOneChannel(), s.checkMessageDelays(), s.consumersKeepUp())
+	return firstError(s.checkKeys(), s.checkOneChannel(), s.checkMessageDelays(), s.consumersKeepUp())
 }
 
 // consumersKeepUp rejects a channel whose consumers are too slow to finish all messages

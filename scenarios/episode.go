@@ -19,7 +19,7 @@ type Episode struct {
 	Impairment string          `json:"impairment,omitempty"` // failing-writes, failing-syncs, failing-reads, slow-disk, partition, lagging-replica, reset-connections, half-open-connections, stalled-connections or cut-frames; for a repair, stale-leader, stale-follower, stale-channel-leader or stale-metadata-leader; omitted for none.
 	Blow       faults.Kind     `json:"blow"`                 // kill, stop, power-loss, pause, redeploy or none; in a repair also partition.
 	Moment     string          `json:"moment,omitempty"`     // during, restart-inside, after, in-recovery, in-repair, in-slow-repair or twice-in-repair; omitted for one main fault without an impairment, and without a main fault or a repair.
-	Victim     string          `json:"victim,omitempty"`     // leader, follower, one, majority, all, each, consumer or stale; omitted for a single broker.
+	Victim     string          `json:"victim,omitempty"`     // leader, follower, one, majority, all, each, consumer, member or stale; omitted for a single broker.
 	Channel    string          `json:"channel,omitempty"`    // The channel whose messages wait or are held.
 
 	Details EpisodeDetails `json:"details,omitzero"` // How the parts are carried out.
@@ -37,6 +37,8 @@ type EpisodeDetails struct {
 	Messages int    `json:"messages,omitempty"`  // The size of a large backlog, or the number of long messages that a stale broker misses, if the brokers take that many in time.
 	Idle     bool   `json:"idle,omitempty"`      // Whether the producers rest for 4 s before the main fault.
 	Chained  bool   `json:"chained,omitempty"`   // Whether the next episode begins before the messages are settled.
+
+	NewCoordinator bool `json:"new_coordinator,omitempty"` // Whether the broker that coordinates the group of the victim "member" is paused meanwhile.
 }
 
 // The values of EpisodeDetails.Error.
@@ -102,7 +104,7 @@ func moments() []string {
 func blows() []faults.Kind { return append(faults.MainFaults(), faults.Partition) }
 
 func victims() []string {
-	return []string{"", faults.VictimLeader, faults.VictimFollower, faults.VictimOne, faults.VictimMajority, faults.VictimAll, faults.VictimEach, faults.VictimConsumer, faults.VictimStale}
+	return []string{"", faults.VictimLeader, faults.VictimFollower, faults.VictimOne, faults.VictimMajority, faults.VictimAll, faults.VictimEach, faults.VictimConsumer, faults.VictimMember, faults.VictimStale}
 }
 
 // parts returns the queue, the impairment, the blow, the moment and the victim.
@@ -137,6 +139,7 @@ func (e Episode) Describe() string {
 	victim := map[string]string{
 		faults.VictimLeader: " of the leader", faults.VictimFollower: " of a follower", faults.VictimOne: " of one broker",
 		faults.VictimMajority: " of a majority", faults.VictimAll: " of all brokers", faults.VictimEach: " of each broker in turn", faults.VictimConsumer: " of a consumer",
+		faults.VictimMember: " of a group's member",
 	}[e.Victim]
 	impairment := map[string]string{
 		faults.FailingWrites: "failing writes", faults.FailingSyncs: "failing syncs", faults.SlowDisk: "slow disk operations",
@@ -156,6 +159,9 @@ func (e Episode) Describe() string {
 		phrase += " and a restart during " + impairment
 	case impairment != "":
 		phrase += " during " + impairment
+	}
+	if e.Details.NewCoordinator {
+		phrase += " during a change of the coordinator"
 	}
 	if e.Details.Idle {
 		phrase += " after an idle time"

@@ -10,6 +10,7 @@ import (
 	"pestle/faults"
 	"pestle/hazards"
 	"pestle/history/random"
+	"pestle/systems/target"
 )
 
 // This file chooses the episodes of a seed. Some are needed, because they test a hazard, and the seed
@@ -57,6 +58,7 @@ func (x episodeSpace) ofHazards() []hazards.Episode {
 		SeesLeader:       x.seesLeader(),
 		Repairs:          x.cutsOffStaleLeader(),
 		ReadsReplicas:    x.readsReplicas,
+		SharesPartitions: x.has(target.Rebalance),
 		MainFaults:       x.allowedBlows(),
 		Restart:          x.restart(),
 		ReliesOnReplicas: x.reliesOnReplicas(),
@@ -89,7 +91,7 @@ func (x episodeSpace) needs(e Episode, seed uint64) bool {
 
 // strikesConsumer reports whether an episode of a hazard comes after all others; see addHandover.
 func strikesConsumer(n hazards.Episode) bool {
-	return slices.Contains(n.Victims, faults.VictimConsumer)
+	return slices.Contains(n.Victims, faults.VictimConsumer) || strikesMember(n)
 }
 
 // powerLossModels lists the models that the system promises to survive, and the scenario does not leave out.

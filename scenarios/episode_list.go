@@ -23,7 +23,7 @@ func listedEpisodeKeys() []form.Key {
 	}
 	blow := choice("blow", asWords(blows()), "The episode's main fault. With none, a disk error heals, connections break or a stale broker catches up, and nothing else happens. A partition strikes only a repair.")
 	blow.Required = true
-	queue := choice("queue", asWords(queueStates()), "The state of the messages at the main fault. If connections break or there is no main fault, the default is held.")
+	queue := choice("queue", asWords(queueStates()), "The state of the messages at the main fault. If connections break, there is no main fault or the victim is member, the default is held.")
 	queue.Default = string(faults.Waiting)
 	onOrOff := []string{"off", "on"}
 	return []form.Key{
@@ -32,8 +32,8 @@ func listedEpisodeKeys() []form.Key {
 		choice("impairment", impairments(), "What hinders the brokers or breaks their clients' connections before the main fault. The default is nothing. A stale broker is away while the others write past it, and the main fault then strikes its repair."),
 		blow,
 		choice("moment", moments(), "When the main fault comes. With an impairment, the default is during, or restart-inside for failing-reads. Without one, only in-recovery is allowed, which repeats the fault. With a stale broker, a thin link stretches the repair (in-repair, the default), and a slow disk may do so too (in-slow-repair). With twice-in-repair, the fault comes again for whoever leads next, as soon as that is known."),
-		choice("victim", victims(), "Who gets the main fault. In a cluster, the default is all. With each, the brokers are redeployed one at a time. With consumer, one that holds messages is paused, or in the last episode killed, and the others must take over. In a repair, it is the broker that leads by then (leader, the default), the stale one, or another follower."),
-		{Path: episodesKey + "[].channel", Shape: form.Name, About: "The channel whose messages wait or are held. The default is the channel with the fewest consumers, or with the most if the victim is consumer."},
+		choice("victim", victims(), "Who gets the main fault. In a cluster, the default is all. With each, the brokers are redeployed one at a time. With consumer, one that holds messages is paused, or in the last episode killed, and the others must take over. With member, a consumer that shares partitions is stopped, killed or paused until the others have its messages, and then joins again. In a repair, it is the broker that leads by then (leader, the default), the stale one, or another follower."),
+		{Path: episodesKey + "[].channel", Shape: form.Name, About: "The channel whose messages wait or are held. The default is the channel with the fewest consumers, or with the most if the victim is consumer or member."},
 		{Path: episodesKey + "[].broker", Shape: form.Number, Lo: 1, Hi: maxListedBroker, About: "The number of the victim one. By default the seed draws it."},
 		choice("long", onOrOff, "Whether the partition, or else the outage, lasts beyond phases.recovery. The outage of one broker of a cluster lasts until the others serve every client, which they must. A stall of the connections, or the outage of a single broker, lasts beyond the lease."),
 		choice("error", slices.Concat(writeErrors(), readErrors(), faults.Absences()), "How failing-writes or failing-reads fail, or how a broker becomes stale. The defaults are short-writes, all-reads and cut-off."),
@@ -41,6 +41,7 @@ func listedEpisodeKeys() []form.Key {
 		choice("model", []string{faults.ModelPOSIX, faults.ModelUntorn, faults.ModelTotal}, "The model of the episode's power losses. By default they have none."),
 		choice("again", append(secondBlows(), waysToLead()...), "When the second fault of in-recovery comes: at a file operation on messages, just after the start, or once the victim is ready, which is the default. With reboot, it is a power loss at the start. With leads, a stale broker is made the leader after its repair, on request if the system allows that. With is-elected, partitions force an election that it wins."),
 		choice("idle", onOrOff, "Whether the producers rest for 4 s before the main fault, so that the last finishes must be durable. It needs the queue empty or waiting, and no impairment."),
+		choice("new_coordinator", onOrOff, "Whether the broker that coordinates the group of the victim member is paused first, so that the group rebalances with a new coordinator."),
 		choice("chained", onOrOff, "Whether the next episode begins before this one's messages are settled."),
 	}
 }
@@ -85,6 +86,7 @@ func (s Scenario) listedEpisode(i int, load Workload) Episode {
 		Moment: text("moment"), Victim: text("victim"), Channel: text("channel"),
 		Details: EpisodeDetails{Long: text("long") == "on", Error: text("error"), AllFiles: text("all_files") == "on", Model: text("model"), Again: text("again"), Idle: text("idle") == "on", Chained: text("chained") == "on"},
 	}
+	e.Details.NewCoordinator = text("new_coordinator") == "on"
 	if s.hasKey(at + "broker") {
 		e.Details.Broker = int(s.file.Number(at + "broker"))
 	}
@@ -95,7 +97,7 @@ func (s Scenario) listedEpisode(i int, load Workload) Episode {
 		e.Channel = cmp.Or(e.Channel, load.channelFor(handoverChannel, slices.MaxFunc))
 		return e.withRepairDefaults()
 	}
-	if e.KeepsConsumers() && !s.hasKey(at+"queue") {
+	if (e.KeepsConsumers() || e.Rebalances()) && !s.hasKey(at+"queue") {
 		e.Queue = faults.Held
 	}
 	switch {
@@ -108,7 +110,7 @@ func (s Scenario) listedEpisode(i int, load Workload) Episode {
 		e.Victim = cmp.Or(e.Victim, faults.VictimAll)
 	}
 	switch {
-	case e.Victim == faults.VictimConsumer:
+	case e.StrikesConsumer():
 		e.Channel = cmp.Or(e.Channel, load.channelFor(handoverChannel, slices.MaxFunc))
 	case e.hasChannel():
 		e.Channel = cmp.Or(e.Channel, load.channelFor(heldChannel, slices.MinFunc))
@@ -127,7 +129,9 @@ func (s Scenario) writeListedEpisodes(seed uint64, w *stepWriter) {
 			continue
 		}
 		switch {
-		case e.FreezesConsumer() && len(w.plan.Workload.consumersOf(e.Channel)) < 2: // the seed's features have taken the others
+		case (e.FreezesConsumer() || e.Rebalances()) && len(w.plan.Workload.consumersOf(e.Channel)) < 2: // the seed's features have taken the others
+		case e.Rebalances():
+			w.writeRebalance(e)
 		case e.FreezesConsumer():
 			w.writeFreeze(e.Channel)
 		case e.Victim == faults.VictimConsumer:
@@ -169,6 +173,9 @@ func (s Scenario) checkListedEpisodes() error {
 // whyNotListed returns a key of an episode and what is wrong with it, or "".
 func (s Scenario) whyNotListed(e Episode, isLast bool) (key, why string) {
 	x := s.episodeSpace(s.most, nil)
+	if e.Rebalances() {
+		return s.whyNoRebalance(x, e)
+	}
 	if e.Repairs() || e.hasPartOfRepair() {
 		return s.whyNoRepair(x, e)
 	}
@@ -255,6 +262,8 @@ func (e Episode) misplacedDetail(brokers int) (key, why string) {
 	switch {
 	case d.Broker != 0 && e.Victim != faults.VictimOne:
 		return "broker", "applies only to victim: one"
+	case d.NewCoordinator && !e.Rebalances():
+		return "new_coordinator", "applies only to victim: member"
 	case d.Broker > brokers:
 		return "broker", "is " + strconv.Itoa(d.Broker) + ", but the cluster has " + counted(int64(brokers), "broker")
 	case d.Long && e.Impairment != "" && e.Impairment != faults.Partitioned && e.Impairment != faults.StalledConnections:

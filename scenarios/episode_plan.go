@@ -186,6 +186,7 @@ func (s Scenario) addHandover(w *stepWriter, p *Plan) {
 	if !s.listsEpisodes() && !slices.Contains(s.omittedParts, faults.VictimConsumer) {
 		w.at = p.Phases.Chaos + faults.Clearance
 		channel := p.Workload.channelFor(handoverChannel, slices.MaxFunc)
+		w.writeDrawnRebalances(channel)
 		if w.drawsFreeze(channel) {
 			w.writeFreeze(channel)
 			w.at += faults.Clearance

@@ -223,6 +223,9 @@ func (w *stepWriter) mostHeld() int64 {
 	if w.HasOnlyDiskErrors() || w.Impairment == faults.HalfOpenConnections {
 		most = heldToAnswer
 	}
+	if w.Rebalances() {
+		most = heldInRebalance
+	}
 	for _, c := range w.plan.Workload.Consumers {
 		if c.Channel == w.Channel {
 			most = min(most, int64(c.InFlight))

@@ -51,10 +51,11 @@ func plannedHazards(p Plan) (names []string) {
 		if e.Repairs() {
 			continue
 		}
+		add("rebalance", e.Rebalances())
 		add("connection-loss", f.Kind == faults.Reset)
 		add("read-error", f.Kind == faults.DiskReadError)
 		add("large-backlog", e.Queue == faults.Large)
-		if e.Victim == faults.VictimConsumer || f.Kind != e.Blow || !f.OnBroker() || e.Queue == faults.Empty {
+		if e.StrikesConsumer() || f.Kind != e.Blow || !f.OnBroker() || e.Queue == faults.Empty {
 			add("redelivery", e.Victim == faults.VictimConsumer)
 			continue
 		}

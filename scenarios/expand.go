@@ -63,6 +63,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	s.shortenJournalFiles(&p)
 	s.shortenLogs(seed, &p)
 	s.withFeatures(features(), seed, &p)
+	s.spreadOverPartitions(&p)
 	s.phases = p.Phases
 	p.Groups = s.drawGroups(seed)
 	occurrences := s.draw(seed)

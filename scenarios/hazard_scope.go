@@ -55,6 +55,8 @@ func (p Plan) hazardSetup() hazards.Setup {
 		Leases:      whyNot("", target.Forget) == "",
 		Delays:      p.canUse(target.Defer) || p.canUse(target.RequeueDelay),
 
+		SharesPartitions: p.canUse(target.Rebalance),
+
 		Disclaims:  t.WhyFragile,
 		NoSyncs:    unsynced.Why,
 		NoBlackout: whyNoBlackout(t),

@@ -47,7 +47,7 @@ var keyReaders = []keyReader{
 		suffix: " for brokers",
 		paths: strings.Fields(`baseline general mix files features application.builtin target.file target.durability target.settings
 			target.draw target.existing_topic target.disk workload.delivery workload.consume workload.discovery
-			workload.client workload.payload workload.defer workload.channels workload.values workload.topics workload.topics_with phases.read_replicas`),
+			workload.client workload.keys workload.payload workload.defer workload.channels workload.values workload.topics workload.topics_with phases.read_replicas`),
 	},
 	forOwnBroker: {
 		title:  "Keys for Pestle's broker only",

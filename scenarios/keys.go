@@ -3,6 +3,7 @@
 package scenarios
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -59,6 +60,9 @@ func targetKeys() []form.Key {
 		}
 		for _, s := range k.Settings {
 			one := form.Key{Path: "target.settings." + s.Name, Shape: form.Drawn, Choices: s.Choices, OrDuration: s.Durations != "", About: "For " + k.Name + ": " + strings.TrimSuffix(s.About, ".") + "."}
+			if len(s.Spellings) > 0 {
+				one.Choices, one.Verbatim = slices.Concat(s.Choices, slices.Sorted(maps.Keys(s.Spellings))), true
+			}
 			if len(s.Choices) == 0 {
 				one.Shape, one.Lo, one.Hi = form.Number, s.Least, s.Most
 			}
@@ -120,6 +124,7 @@ func mergeSetting(list []form.Key, one form.Key) []form.Key {
 		if k.Path == one.Path {
 			list[i].Choices = distinct(append(slices.Clone(k.Choices), one.Choices...))
 			list[i].Lo, list[i].Hi = min(k.Lo, one.Lo), max(k.Hi, one.Hi)
+			list[i].Verbatim = k.Verbatim || one.Verbatim
 			list[i].About += " " + one.About
 			return list
 		}
@@ -172,6 +177,7 @@ func workloadKeys() []form.Key {
 		{Path: "workload.producers.rate", To: "producer.interval", Shape: form.Rates, Lo: 1, Hi: maxRate, Default: "50/s", About: "The number of messages that each producer sends per second, whether or not earlier messages were acknowledged. If you give a range, each producer gets a random value from it."},
 		{Path: "workload.producers.pending", To: "producer.pending", Shape: form.Numbers, Lo: 1, Hi: maxPending, Default: "1", About: "The maximum number of messages that a producer has waiting for an outcome. With 1, a producer sends in strict order. If you give a range, each producer gets a random value from it."},
 		{Path: "workload.payload", To: "producer.min_size..max_size", Shape: form.Sizes, Lo: 1, Hi: maxPayload, Default: "100..1099", About: "The size of a message in bytes, without the ID and checksum that Pestle adds. If you give a range, each message gets a random value from it."},
+		messageKeysKey(),
 		{Path: "workload.send", Shape: form.Map, About: "The timeout and retries of a send."},
 		{Path: "workload.send.timeout", To: "workload.timeout", Shape: form.Duration, Lo: minTimeout, Hi: maxSendTimeout, Default: "1s", About: "How long a producer waits for a response before it records the outcome of the send as unknown."},
 		{Path: "workload.send.tries", To: "workload.tries", Shape: form.Number, Lo: 1, Hi: maxTries, About: "The maximum number of times that one message is sent. The default is 4, or 100 with application.send. With at-most-once it is always 1."},
@@ -181,7 +187,7 @@ func workloadKeys() []form.Key {
 		{Path: "workload.defer.by", To: "producer.defer_min..defer_max", Shape: form.Durations, Lo: millisecond, Hi: maxDefer, Required: true, About: "How long a message is deferred, in whole milliseconds. If you give a range, each message gets a random value from it."},
 		{Path: "workload.channels", Shape: form.List, Lo: 1, Hi: maxChannels, About: "The channels of the topic, each of which receives every message. The default is one channel with a single consumer and one that two consumers share."},
 		{Path: "workload.channels[].name", Shape: form.Name, Required: true, About: "The name of the channel."},
-		{Path: "workload.channels[].consumers", Shape: form.Number, Lo: 1, Hi: maxConsumers, Default: "1", About: "The number of consumer processes that share the channel. Message order is checked only on channels with one consumer."},
+		{Path: "workload.channels[].consumers", Shape: form.Number, Lo: 1, Hi: maxConsumers, Default: "1", About: "The number of consumer processes that share the channel. With several, order is checked only for each key; see workload.keys."},
 		{Path: "workload.channels[].in_flight", To: "consumer.in_flight", Shape: form.Numbers, Lo: 1, Hi: maxInFlight, Default: "1", About: "The maximum number of unfinished messages that a consumer holds (RDY in NSQ). If you give a range, each consumer gets a random value from it."},
 		{Path: "workload.channels[].work", To: "consumer.work_max", Shape: form.Durations, Lo: 0, Hi: maxWork, Default: "0s", About: "The maximum time that a consumer takes to process a message; each message takes a random time up to it. If you give a range, each consumer gets a random value from it."},
 		{Path: "workload.channels[].requeue", To: "consumer.requeue_permille", Shape: form.Percents, Lo: 0, Hi: maxRequeuePermille, Default: "0%", About: "The share of first deliveries that a consumer requeues. If you give a range, each consumer gets a random value from it."},

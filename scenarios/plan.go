@@ -94,6 +94,10 @@ type Workload struct {
 	MsgTimeout int64  `json:"msg_timeout"`  // Message timeout that consumers request.
 	// Idempotent makes the client send each message's ID as its idempotency key.
 	Idempotent bool `json:"idempotent,omitempty"`
+	// Keys is the number of different keys of the messages, or 0 if they have none.
+	Keys int `json:"keys,omitempty"`
+	// OptionalKeys says that the scenario has not asked for keys, so its client program may ignore them.
+	OptionalKeys bool `json:"optional_keys,omitempty"`
 	// ConsumeAfterChaos creates the channel and starts its consumers only after all faults
 	// have ended. Faults then affect only messages stored in the topic. It allows only one
 	// channel.

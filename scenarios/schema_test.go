@@ -180,7 +180,14 @@ func valueSchema(k form.Key) object {
 		name := text("^[a-z][a-z0-9-]{0,63}$")
 		return object{{"anyOf", []object{name, {{"type", "array"}, {"maxItems", k.Hi}, {"items", name}}}}}
 	case form.Drawn:
-		one := object{{"enum", k.Choices}}
+		var choices []any
+		for _, choice := range k.Choices {
+			choices = append(choices, choice)
+			if k.Verbatim && json.Valid([]byte(choice)) { // a number or a boolean, which needs no quotes
+				choices = append(choices, json.RawMessage(choice))
+			}
+		}
+		one := object{{"enum", choices}}
 		if k.OrDuration {
 			one = object{{"anyOf", []object{one, text("^" + durationForm + "$")}}}
 		}

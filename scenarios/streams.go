@@ -26,6 +26,7 @@ var keyStreams = map[string]string{
 	"network.slower_by":                 "slower_by",
 	"workload.producers.rate":           "rate",
 	"workload.producers.pending":        "pending",
+	"workload.keys":                     "message_keys",
 	"workload.send.timeout":             "timeout",
 	"workload.send.tries":               "tries",
 	"workload.send.backoff":             "backoff",

@@ -18,7 +18,7 @@ const (
 		poison-messages mass-requeue redrive rebalance replay expiry side-topics drawn-topics`
 	pinnedKeyStreams = `knobs.file_size=file_size knobs.cache=cache knobs.log=log network.latency=latency
 		network.spread=spread network.asymmetry=asymmetry network.slower_by=slower_by producer.interval=rate
-		producer.pending=pending workload.timeout=timeout workload.tries=tries workload.backoff=backoff
+		producer.pending=pending workload.keys=message_keys workload.timeout=timeout workload.tries=tries workload.backoff=backoff
 		producer.defer_permille=share consumer.in_flight=in_flight consumer.work_max=work consumer.requeue_permille=requeue
 		consumer.requeue_delay=requeue_delay consumer.forget_permille=forget workload.msg_timeout=msg_timeout
 		values.keys=keys values.interval=rate values.delete_permille=deletes`

@@ -257,6 +257,7 @@ func (p Plan) workloadNeeds() (needs []planNeed) {
 		}
 	}
 	w := p.Workload
+	need("keys", w.Keys > 0, target.Keys)
 	need("target.knobs", p.Target.Knobs != nil, target.Tuning)
 	need("simulation", p.Simulation.isSet(), target.Tuning)
 	need("target.disk", p.Target.Disk != "", target.Tuning)

@@ -158,6 +158,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 		}
 		b.WriteByte('\n')
 	}
+	if w.Keys > 0 {
+		fmt.Fprintf(b, "          the messages have %s\n", counted(int64(w.Keys), "key"))
+	}
 	w.Values.describe(b)
 	w.describeTopics(b)
 	for _, x := range w.Consumers {
@@ -176,7 +179,9 @@ func (p Plan) writeParts(b *strings.Builder) {
 		}
 		b.WriteByte('\n')
 	}
-	if w.Program != nil {
+	if image := w.ClientImage(); image != "" {
+		fmt.Fprintf(b, "client    %q in the image %s\n", strings.Join(w.Program.Command, " "), image)
+	} else if w.Program != nil {
 		fmt.Fprintf(b, "client    %q in %q\n", strings.Join(w.Program.Command, " "), w.Program.Dir)
 	}
 	b.WriteString(service.Programs)

@@ -208,6 +208,7 @@ func (w Workload) validate(bounds form.Table) error {
 	err := firstError(
 		inBounds(bounds, "workload", w),
 		w.validateClientProgram(),
+		w.validateKeys(),
 		w.Values.validate(bounds),
 		checkSideTopics(w.SideTopics),
 		inRange("tenants", int64(w.Tenants), 0, maxTenants),

@@ -35,7 +35,7 @@ func (p Plan) RunsIn(world string) error {
 	if _, err := targetRunsIn(world, p.Target, p.Network != nil); err != nil {
 		return fmt.Errorf("target of the plan: %w", err)
 	}
-	if err := clientRunsIn(world, p.Workload.Client); err != nil {
+	if err := clientRunsIn(world, p.Target, p.Workload.Client, p.Workload.ClientImage()); err != nil {
 		return fmt.Errorf("client of the plan: %w", err)
 	}
 	if err := p.service().RunsIn(world); err != nil {
@@ -120,7 +120,7 @@ func (s Scenario) chosenCapabilities() (needed worlds.Capability) {
 	if s.most.Discovery != "" {
 		needed |= worlds.Discovery
 	}
-	if s.most.Client == target.ByCommand {
+	if s.most.Client == target.ByCommand && !s.hasKey(clientImageKey) {
 		needed |= worlds.UserPrograms
 	}
 	return needed
@@ -147,7 +147,7 @@ func (s Scenario) checkWorld(world string) (path string, err error) {
 			return "features." + name, err
 		}
 	}
-	if err := clientRunsIn(world, s.most.Client); err != nil {
+	if err := clientRunsIn(world, s.Target, s.most.Client, s.file.Text(clientImageKey)); err != nil {
 		return "workload.client", err
 	}
 	if err := s.service().RunsIn(world); err != nil {
@@ -189,9 +189,9 @@ func (s Scenario) withWorlds() Scenario {
 	return s
 }
 
-func clientRunsIn(world, client string) error {
+func clientRunsIn(world string, t Target, client, image string) error {
 	if client == target.ByCommand {
-		return clientProgramRunsIn(world)
+		return clientProgramRunsIn(world, t, image)
 	}
 	if worlds.IsSimulated(world) && client != "" {
 		return fmt.Errorf("the sim world has no real sockets, which %s needs", client)

@@ -36,6 +36,7 @@ type ClientConfig struct {
 	Mute     bool     // disable heartbeats
 
 	Idempotent bool // a producer sends each message's ID as its idempotency key
+	NeedsKeys  bool // a producer must not ignore the Key of a Send
 
 	MsgTimeout int64 // message timeout; set by the consumer, or by the producer in systems where each message carries its own
 

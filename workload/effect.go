@@ -140,7 +140,7 @@ type Send struct {
 	ID   ID
 	Try  int
 	Body []byte
-	Key  string // the key of an Input; "" for other messages
+	Key  string // messages with one key must keep their order; "" if the message has none
 }
 
 // Effects collects the actions that a Producer or Consumer requests in one or more Step

@@ -14,18 +14,9 @@ type Input struct {
 	IDForm   string `json:"id,omitempty"` // form of the id: IDText, IDUUID or IDInteger
 }
 
-// key returns the key of a message, or "" for the zero Input. The checker knows that two
-// messages share a key if their counters are equal modulo Keys.
-func (in Input) key(id ID) string {
-	if in.Keys == 0 {
-		return ""
-	}
-	return "key-" + strconv.FormatUint(id.Counter%uint64(in.Keys), 10)
-}
-
 // Body returns the body of the message with the given id.
 func (in Input) Body(id ID) []byte {
-	return []byte(strings.NewReplacer("{id}", in.Text(id), "{key}", in.key(id), "{number}", strconv.FormatUint(id.Counter, 10)).Replace(in.Template))
+	return []byte(strings.NewReplacer("{id}", in.Text(id), "{key}", keyOf(id, in.Keys), "{number}", strconv.FormatUint(id.Counter, 10)).Replace(in.Template))
 }
 
 // isText reports whether a body has no control characters other than white space. An

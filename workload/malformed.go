@@ -47,7 +47,7 @@ type malformedSends struct {
 func (p *Producer) sendMalformed(now int64, body Malformed, fx *Effects) {
 	p.malformed = malformedSends{count: p.malformed.count + 1, latest: body, waiting: true}
 	id := ID{Counter: p.malformed.count}
-	send := Send{ID: id, Try: 1, Body: []byte(body.body()), Key: p.cfg.Input.key(id)}
+	send := Send{ID: id, Try: 1, Body: []byte(body.body()), Key: keyOf(id, p.cfg.Input.Keys)}
 	fx.add(Effect{Kind: FxSend, Topic: p.cfg.Topic, Sends: []Send{send}, Deadline: now + p.cfg.Timeout})
 }
 

@@ -27,6 +27,7 @@ type ProducerConfig struct {
 	Backoff    int64    // delay before the first retry, ≥ 1; doubles with each retry, up to a minute
 	Timeout    int64    // time limit of one attempt, ≥ 1; after it the outcome is unknown
 	Input      Input    // the form of the messages, if an application under test reads them
+	Keys       int      // number of different keys of the messages that are no Input; 0 for none
 
 	// Caller makes the producer act as a caller of an application. Its backoff stops growing at half
 	// a second. Its last message is retried like any other, and once it has given up a message
@@ -369,7 +370,7 @@ func (p *Producer) send(now int64, batch []*outgoing, fx *Effects) {
 			m.start.describe(&line)
 		}
 		p.recorder.write(now, line, fx)
-		sends = append(sends, Send{ID: m.id, Try: m.try, Body: m.body, Key: p.cfg.Input.key(m.id)})
+		sends = append(sends, Send{ID: m.id, Try: m.try, Body: m.body, Key: keyOf(m.id, max(p.cfg.Keys, p.cfg.Input.Keys))})
 	}
 	fx.add(Effect{Kind: FxSend, Topic: p.cfg.Topic, Sends: sends, Delay: batch[0].delay, Deadline: now + p.cfg.Timeout})
 }

@@ -361,7 +361,20 @@ step_images() {
 	check_disk_faults image --set "target.image=$prefix/redis"
 	check_redeploy 1 'no hostname for rabbit' "image: $prefix/rabbitmq"
 	check_redeploy 0 'tested .*redeploy' "image: $prefix/rabbitmq, hostname: rabbit"
+	check_kafka_clients "$prefix/kafka"
 	for system in "${releases[@]%@*}"; do docker rmi "$prefix/$system"; done
+}
+
+# check_kafka_clients IMAGE runs the Java and the Python example beside that image, with and without a defect.
+check_kafka_clients() {
+	local language variant
+	need_python
+	for language in java python; do
+		for variant in sound early-commit parallel-work; do
+			expect 0 .ci/kafka-clients "$pestle" "$1" "$tmp/client-$language-$variant" "$language" "$variant"
+		done
+		docker rmi "$1-with-$language"
+	done
 }
 
 # check_redeploy CODE PATTERN KEYS redeploys a RabbitMQ that has a named volume and further keys.

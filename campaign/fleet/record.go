@@ -112,7 +112,7 @@ func firstDifference(plan scenarios.Plan) string {
 func newRecord(v checker.Verdict, run reports.Run) result.Record {
 	r := result.Record{
 		Outcome: run.Outcome(v), Judged: true, Error: run.HarnessError,
-		ModelChecks: result.ModelChecksOf(v), Hazards: v.Hazards,
+		ModelChecks: result.ModelChecksOf(v), Hazards: v.Hazards, Assumes: run.Assumes,
 	}
 	r.SetFigures(run.Figures)
 	if r.Outcome == reports.Inconclusive {

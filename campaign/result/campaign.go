@@ -139,6 +139,8 @@ type Scenario struct {
 
 	Figures *figures.Figures `json:"figures,omitempty"` // what the clients went through in all runs; missing in the files of earlier releases, whose recovery and latency have another meaning
 
+	Assumes []string `json:"assumes,omitempty"` // what the clients did to keep messages safe, such as acks=all; several if seeds draw it
+
 	Hazards reports.Hazards `json:"hazards,omitzero"` // the hazards that apply, added up over the runs that passed or failed; missing in the files of earlier releases
 
 	reports.HazardFailures

@@ -67,6 +67,8 @@ type Record struct {
 
 	Hazards []checker.Hazard `json:"hazards,omitzero"` // the hazards that apply, each tested or not
 
+	Assumes string `json:"assumes,omitempty"` // what the clients did to keep messages safe, such as acks=all
+
 	Episodes []scenarios.Episode `json:"episodes,omitempty"` // the episodes whose blow met their state of the queue
 
 	Gaps      []subject.Gap  `json:"not_tested,omitempty"` // what the run left out; empty in simulation

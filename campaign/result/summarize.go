@@ -166,6 +166,9 @@ func (s *Scenario) count(r *Record) {
 	}
 	s.Acks += r.Acks
 	s.Warnings.add(r)
+	if i, known := slices.BinarySearch(s.Assumes, r.Assumes); !known && r.Assumes != "" {
+		s.Assumes = slices.Insert(s.Assumes, i, r.Assumes)
+	}
 	s.Hazards = checker.AddHazards(s.Hazards, r.countedHazards())
 	s.HazardFailures = s.Hazards.Failures()
 	s.addEpisodes(r)

@@ -179,6 +179,9 @@ func table(b *strings.Builder, s Scenario, verbose bool) {
 		printSubject(b, s.Subject)
 		printHazards(b, s.Hazards)
 	}
+	for _, clients := range s.Assumes {
+		fmt.Fprintf(b, "  %s\n", reports.Wrap("assumes: "+format.Printable(clients), 4))
+	}
 	for _, line := range s.Warnings.Lines() {
 		fmt.Fprintf(b, "  %s\n", reports.Wrap("warning: "+format.Printable(line), 4))
 	}

@@ -100,7 +100,7 @@ func (s *search) replaceEpisodes(ctx context.Context) {
 		span, happened := base.trial.times.faults[f.Ref]
 		switch {
 		case f.Episode == 0:
-		case f.ForGood, p.Episodes[f.Episode-1].FreezesConsumer(), p.Episodes[f.Episode-1].Queue == faults.Large:
+		case f.ForGood, p.Episodes[f.Episode-1].FreezesConsumer(), p.Episodes[f.Episode-1].Rebalances(), p.Episodes[f.Episode-1].Queue == faults.Large:
 			return // only an episode can make other consumers take over, or flood the brokers
 		case !happened:
 			tookNoEffect = append(tookNoEffect, f.Ref)

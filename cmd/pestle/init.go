@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"pestle/reports"
 	"pestle/scenarios"
 	"pestle/systems"
 	"pestle/systems/target"
@@ -57,7 +58,8 @@ tests only the broker. An example replaces that file if you have not edited it.
 
 With --client, it creates an example client program and the scenario
 own-client.yaml, as a start for testing your own client. The Python and Node.js
-examples use Pestle's broker, and the Java example uses Kafka.
+examples use Pestle's broker. The Java example uses Kafka, and so does the Python
+example of pestle init kafka --client python. Both read your properties files.
 
 With --app, it creates an example application and the scenario app.yaml, as a
 start for testing whether your own service loses or repeats work:
@@ -98,7 +100,7 @@ Systems:
 			if project.Files != nil {
 				return project.write(cmd, asJSON)
 			}
-			all, flag, language := clientExamples(), "client", client
+			all, flag, language := clientExamples(args), "client", client
 			if cmd.Flags().Changed("app") {
 				all, flag, language = applicationExamples(), "app", application
 			}
@@ -129,7 +131,7 @@ Systems:
 			if asJSON {
 				return json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]string{"file": name})
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "Created %s. To run it:\n%s  pestle run %s\n", name, installLine(args[0]), name)
+			fmt.Fprintf(cmd.OutOrStdout(), "Created %s. To run it:\n%s  pestle run %s\n%s", name, installLine(args[0]), name, assumptionsOf(name))
 			return nil
 		},
 	}
@@ -148,6 +150,16 @@ func installLine(system string) string {
 		return "  pestle systems install " + system + "\n"
 	}
 	return ""
+}
+
+// assumptionsOf returns a paragraph on the clients that a new scenario assumes, or "".
+func assumptionsOf(file string) string {
+	s, err := scenarios.Load(file, nil)
+	if err != nil || s.Assumes() == "" { // a draft that needs an edit gets its error from pestle run
+		return ""
+	}
+	text := "The test assumes " + s.Assumes() + ". If your clients differ, say so in target.settings, or test them with pestle init --client."
+	return "\n" + reports.Wrap(text, 0) + "\n"
 }
 
 // createFile writes a file that must not exist yet.

@@ -77,6 +77,9 @@ func (p *projectFlags) write(cmd *cobra.Command, asJSON bool) (err error) {
 		return json.NewEncoder(cmd.OutOrStdout()).Encode(d)
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "%s\n%s", d.Guesses(), d.Next(p.words()))
+	if d.Text != nil {
+		fmt.Fprint(cmd.OutOrStdout(), assumptionsOf(d.File))
+	}
 	return nil
 }
 

@@ -49,7 +49,7 @@ func initFromConfig(cmd *cobra.Command, path string, asJSON bool) error {
 	for _, line := range scenarios.ConfigLines(&file.Config) {
 		fmt.Fprintln(out, format.Printable(line))
 	}
-	fmt.Fprintf(out, "\nCreated %s. To run it:\n%s  pestle run %s\n", name, installLine(file.Kind), name)
+	fmt.Fprintf(out, "\nCreated %s. To run it:\n%s  pestle run %s\n%s", name, installLine(file.Kind), name, assumptionsOf(name))
 	if !process.Privileged() {
 		fmt.Fprintln(out, "The broker must be kept from the hosts and paths that the file names. "+process.HowToConfine)
 	}

@@ -28,23 +28,40 @@ type example struct {
 	learned  bool   // check writes the scenario, so it is not among the files
 }
 
-func clientExamples() map[string]example {
+// clientExamples returns an example for each language. It prefers one for the system that args may name.
+func clientExamples(args []string) map[string]example {
 	all := map[string]example{}
-	for language, e := range examples.Clients {
-		all[language] = example{files: examples.Files, dir: "own-client/" + language, system: e.System, role: "client", sources: []string{e.Program}, scenario: "own-client.yaml"}
+	for _, c := range examples.Clients {
+		if _, has := all[c.Language]; has && !slices.Contains(args, c.System) {
+			continue
+		}
+		e := example{files: examples.Files, dir: "own-client/" + c.Dir, system: c.System, role: "client", sources: []string{c.Program}, scenario: "own-client.yaml"}
+		all[c.Language] = e.withAnyOf("producer.properties", "consumer.properties", requirements, "Dockerfile")
 	}
 	return all
+}
+
+// requirements is the file with the libraries of a Python example.
+const requirements = "requirements.txt"
+
+// withAnyOf returns the example with those of some further files that it has.
+func (e example) withAnyOf(names ...string) example {
+	for _, name := range names {
+		if _, err := e.files.ReadFile(path.Join(e.dir, name)); err == nil {
+			e.sources = append(e.sources, name)
+		}
+	}
+	if slices.Contains(e.sources, requirements) {
+		e.check = "pip install -r " + requirements
+	}
+	return e
 }
 
 func applicationExamples() map[string]example {
 	all := map[string]example{"compose": projectExample()}
 	for name, a := range examples.Applications {
 		e := example{files: examples.Files, dir: "application/" + name, system: a.System, role: "application", sources: []string{a.Program}, scenario: "app.yaml"}
-		const requirements = "requirements.txt"
-		if _, err := e.files.ReadFile(path.Join(e.dir, requirements)); err == nil {
-			e.sources, e.check = append(e.sources, requirements), "pip install -r "+requirements
-		}
-		all[name] = e
+		all[name] = e.withAnyOf(requirements)
 	}
 	return all
 }

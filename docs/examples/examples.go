@@ -9,11 +9,19 @@ const DescribedSystem = "beanstalkd"
 // Example names a program's file, and the system that it is written for.
 type Example struct{ Program, System string }
 
-// Clients lists the client programs by the name of their subdirectory of own-client.
-var Clients = map[string]Example{
-	"python": {"client.py", "pestle"},
-	"node":   {"client.js", "pestle"},
-	"java":   {"Client.java", "kafka"},
+// Client is an example of a client program.
+type Client struct {
+	Example
+	Language string
+	Dir      string // its subdirectory of own-client
+}
+
+// Clients lists the client programs. The first of each language is its default.
+var Clients = []Client{
+	{Example{"client.py", "pestle"}, "python", "python"},
+	{Example{"client.py", "kafka"}, "python", "python-kafka"},
+	{Example{"client.js", "pestle"}, "node", "node"},
+	{Example{"Client.java", "kafka"}, "java", "java"},
 }
 
 // Applications lists the applications by the name of their subdirectory of application.
@@ -31,5 +39,6 @@ var Applications = map[string]Example{
 //go:embed application/*/*.go application/*/*.py application/*/*.java application/*/app.yaml application/*/requirements.txt
 //go:embed application/compose/compose.yaml
 //go:embed beanstalkd/client.py beanstalkd/*.yaml
-//go:embed own-client/*/own-client.yaml own-client/python/client.py own-client/java/Client.java own-client/node/client.js
+//go:embed own-client/*/own-client.yaml own-client/*/client.py own-client/java/Client.java own-client/node/client.js
+//go:embed own-client/*/*.properties own-client/*/Dockerfile own-client/*/requirements.txt
 var Files embed.FS

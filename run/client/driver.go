@@ -92,6 +92,7 @@ func Run(ctx context.Context, o Options) error {
 	box := newMailbox()
 	wants := config.ClientConfig(brokers)
 	wants.Discovery, wants.Idempotent = o.Plan.Workload.Discovery, o.Plan.Workload.Idempotent
+	wants.NeedsKeys = o.Plan.Workload.NeedsKeys()
 	wants.Certificates = systems.CertificateDir(o.Plan.Target, o.Dir)
 	if wants.Channel != "" {
 		lines, err := workload.ParseConsumerLines(files.past)

@@ -68,7 +68,10 @@ func programOf(plan scenarios.Plan, role string) (external.Program, error) {
 		program.Env = append(program.Env, name+"="+p.Env[name])
 	}
 	release, installed := systems.Installed(plan.Target.Kind, plan.Target.Version)
-	placeholders := strings.NewReplacer("{here}", p.Dir, "{role}", role, releaseMark, release)
+	if p.Image != "" { // this process is in the image's working directory
+		program.Dir, release, installed = ".", ".", true
+	}
+	placeholders := strings.NewReplacer("{here}", program.Dir, "{role}", role, releaseMark, release)
 	for _, list := range [][]string{program.Command, program.Env} {
 		for i, text := range list {
 			if !installed && strings.Contains(text, releaseMark) {

@@ -39,6 +39,8 @@ type Client struct {
 	inner   workload.Client
 	options Options
 
+	needsKeys bool // see workload.ClientConfig
+
 	lastError string // the latest error that consumeAndLog has logged
 
 	mu       sync.Mutex
@@ -56,7 +58,7 @@ func Connect(ctx context.Context, program Program, o Options, config workload.Cl
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{Pipe: pipe, options: o, attempts: map[string]int{}}
+	c := &Client{Pipe: pipe, options: o, needsKeys: config.NeedsKeys, attempts: map[string]int{}}
 	if config.Channel == "" {
 		c.inner = adapter.NewProducer(report, c.publish)
 		if len(config.Brokers) > 1 {
@@ -106,20 +108,28 @@ func reportEvent(a Answer, report func(workload.Event)) {
 
 // Check implements workload.Limited.
 func (c *Client) Check(e workload.Effect) error {
+	if e.Kind == workload.FxSend && c.needsKeys && !c.Can(CanOrderingKeys) {
+		return c.lacks(CanOrderingKeys)
+	}
 	for _, need := range adapter.Needs(e) {
 		switch need {
 		case target.Forget, target.Credit: // Pestle does these without the program
 		case target.RequeueDelay: // comes with Requeue
 		case target.Defer, target.Batch, target.Requeue, target.Touch:
 			if !c.Can(string(need)) && !slices.Contains(c.options.Can, need) {
-				return fmt.Errorf("%w: the scenario needs %q, which the client program `%s` does not list under \"can\" in its answer to hello; implement it, or change the scenario",
-					errors.ErrUnsupported, need, CommandLine(c.program.Command))
+				return c.lacks(string(need))
 			}
 		default:
 			return fmt.Errorf("%w: the protocol of client programs has no request for %q", errors.ErrUnsupported, need)
 		}
 	}
 	return nil
+}
+
+// lacks returns the error for a word that the scenario needs under "can".
+func (c *Client) lacks(word string) error {
+	return fmt.Errorf("%w: the scenario needs %q, which the client program `%s` does not list under \"can\" in its answer to hello; implement it, or change the scenario",
+		errors.ErrUnsupported, word, CommandLine(c.program.Command))
 }
 
 // Carry implements workload.Client. It panics on a request that Check refuses.
@@ -145,6 +155,9 @@ func (c *Client) publish(ctx context.Context, e workload.Effect) ([]string, erro
 		}
 		for _, one := range e.Sends {
 			r.Bodies, r.Keys = append(r.Bodies, one.Body), append(r.Keys, one.ID.String())
+			if one.Key != "" && c.Can(CanOrderingKeys) {
+				r.OrderingKeys = append(r.OrderingKeys, one.Key)
+			}
 		}
 		return r
 	}, nil)

@@ -156,3 +156,19 @@ func TestAdmin(t *testing.T) {
 	wantBroken(t, err, `names the node "127.0.0.1"`)
 	wantRequests(t, requests(), `{"id":3,"op":"create","topic":"t","channel":"","node":`+broker+`}`)
 }
+
+func TestOnlyAProgramThatAsksGetsOrderingKeys(t *testing.T) {
+	one := workload.Send{ID: workload.ID{Producer: 1, Counter: 42}, Try: 1, Body: []byte("PSTL"), Key: "key-2"}
+	send := workload.Effect{Kind: workload.FxSend, Topic: "t", Sends: []workload.Send{one}, Deadline: stream.Now() + int64(time.Hour)}
+	for can, want := range map[string]string{`"ordering_keys"`: `"ordering_keys":["key-2"],`, "": ""} {
+		program, requests := replying(t, `,"protocol":1,"can":[`+can+`]`)
+		c, next := connect(t, program, Options{}, workload.ClientConfig{Name: "producer-1"})
+		c.Carry(send)
+		next(workload.EvAck)
+		wantRequests(t, requests(), `"keys":["producer-1-42"],`+want+`"try":"producer-1-42.1","delay_ms":0,"within_ms":N}`)
+		c.needsKeys = true
+		if err := c.Check(send); errors.Is(err, errors.ErrUnsupported) != (can == "") {
+			t.Errorf("a program that can [%s], in a scenario that needs keys: %v", can, err)
+		}
+	}
+}

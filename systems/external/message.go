@@ -40,6 +40,9 @@ const (
 	EventCommitted = "committed"
 )
 
+// CanOrderingKeys is the word under "can" with which a program asks for Request.OrderingKeys.
+const CanOrderingKeys = "ordering_keys"
+
 // Node is a broker, as a program sees it.
 type Node struct {
 	Name       string `json:"name"`
@@ -100,21 +103,22 @@ type Request struct {
 	Op string `json:"op"`
 	*Hello
 
-	Topic     string          `json:"topic,omitzero"`
-	Channel   *string         `json:"channel,omitzero"`
-	Bodies    [][]byte        `json:"bodies,omitzero"`
-	Keys      []string        `json:"keys,omitzero"` // the ID of each message in Bodies
-	Try       string          `json:"try,omitzero"`
-	DelayMS   *int64          `json:"delay_ms,omitzero"`
-	WithinMS  int64           `json:"within_ms,omitzero"`
-	Broker    *Node           `json:"broker,omitzero"`
-	Most      int             `json:"most,omitzero"`
-	WaitMS    int64           `json:"wait_ms,omitzero"`
-	Handle    json.RawMessage `json:"handle,omitzero"`
-	Node      *Node           `json:"node,omitzero"`
-	Nodes     []Node          `json:"nodes,omitzero"`
-	Consumers []string        `json:"consumers,omitzero"` // the names of the channel's consumers, as in their hello
-	From      *string         `json:"from,omitzero"`
+	Topic        string          `json:"topic,omitzero"`
+	Channel      *string         `json:"channel,omitzero"`
+	Bodies       [][]byte        `json:"bodies,omitzero"`
+	Keys         []string        `json:"keys,omitzero"`          // the ID of each message in Bodies
+	OrderingKeys []string        `json:"ordering_keys,omitzero"` // the key of each message in Bodies, if the program can CanOrderingKeys
+	Try          string          `json:"try,omitzero"`
+	DelayMS      *int64          `json:"delay_ms,omitzero"`
+	WithinMS     int64           `json:"within_ms,omitzero"`
+	Broker       *Node           `json:"broker,omitzero"`
+	Most         int             `json:"most,omitzero"`
+	WaitMS       int64           `json:"wait_ms,omitzero"`
+	Handle       json.RawMessage `json:"handle,omitzero"`
+	Node         *Node           `json:"node,omitzero"`
+	Nodes        []Node          `json:"nodes,omitzero"`
+	Consumers    []string        `json:"consumers,omitzero"` // the names of the channel's consumers, as in their hello
+	From         *string         `json:"from,omitzero"`
 }
 
 // Answer is a line that a program writes: the answer to the request with the same ID, or an

@@ -5,9 +5,9 @@ package target
 func activemq() Kind {
 	return Kind{
 		Name: "activemq", port: 61616, About: "ActiveMQ Artemis",
-		product: "Artemis",
+		product: "Artemis", assumes: artemisClients,
 		risks: []risk{
-			{setting: "messages", values: []string{"transient"}, after: BrokerEnded, why: "keeps messages only in memory", remedy: "durable"},
+			{setting: "messages", values: []string{"transient"}, after: BrokerEnded, why: "keeps messages only in memory", remedy: "durable", change: "send durable messages, which JMS calls DeliveryMode.PERSISTENT"},
 		},
 		Logins:       Logins{Password: true, Advice: "it takes user with password_env or password_file, or cert and key"},
 		Model:        "A single ActiveMQ Artemis broker, reached over AMQP 1.0. A topic is a multicast address, and a channel is a queue on it.",
@@ -16,7 +16,7 @@ func activemq() Kind {
 		pace:         recoveryTimes{alone: 6},
 		Versions:     true,
 		Settings: []Setting{
-			{Name: "messages", About: "whether messages survive a restart of the broker", Choices: []string{"durable", "transient"}},
+			{Name: "messages", About: "whether messages survive a restart of the broker", Choices: []string{"durable", "transient"}, Spellings: map[string]string{"PERSISTENT": "durable", "NON_PERSISTENT": "transient"}},
 			thresholdsSetting("the journal has files of 1 MiB, and is compacted from two files on"),
 		},
 		Can: []Capability{Requeue},

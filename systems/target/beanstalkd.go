@@ -7,8 +7,8 @@ func beanstalkd() Kind {
 		Name: "beanstalkd", port: 11300, About: "beanstalkd, a work queue",
 		product: "beanstalkd",
 		risks: []risk{
-			{setting: "binlog", values: []string{"none"}, after: BrokerEnded, why: "keeps jobs only in memory", remedy: "always"},
-			{setting: "binlog", values: []string{"50ms"}, after: PowerWasLost, why: "acknowledges a job before it is synced, so a power loss can lose it", remedy: "always"},
+			{setting: "binlog", values: []string{"none"}, after: BrokerEnded, why: "keeps jobs only in memory", remedy: "always", change: "start beanstalkd with -b DIR -f 0"},
+			{setting: "binlog", values: []string{"50ms"}, after: PowerWasLost, why: "acknowledges a job before it is synced, so a power loss can lose it", remedy: "always", change: "start beanstalkd with -f 0"},
 		},
 		Logins:       Logins{Advice: "its protocol has no login, so only the TLS keys apply, for a tunnel in front of it"},
 		Model:        "A single beanstalkd server. It has no topics, so each channel is a tube, and a producer puts every message into all tubes.",

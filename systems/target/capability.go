@@ -57,6 +57,8 @@ const (
 	Values           Capability = "values"
 	ManyTopics       Capability = "many-topics"
 	ReplicaRead      Capability = "replica-read"
+	Keys             Capability = "keys"
+	Rebalance        Capability = "rebalance"
 )
 
 // CapabilitySpec describes a capability.
@@ -111,6 +113,8 @@ func Capabilities() []CapabilitySpec {
 		{Values, "keep the last value of keys that are overwritten and deleted", []string{"workload.values.keys"}},
 		{ManyTopics, "run many side topics, each with its own settings and operations", []string{"workload.topics"}},
 		{ReplicaRead, "list the unfinished messages on each replica (the key phases.read_replicas)", nil},
+		{Keys, "keep the order of the messages with one key among the consumers of a channel", []string{"workload.keys"}},
+		{Rebalance, "share the partitions of a topic among the consumers of a channel (an episode with victim: member)", nil},
 	}
 }
 
@@ -171,6 +175,8 @@ func thirdPartyLimits() Reasons {
 		Values:           "Pestle does not implement overwriting and deleting keys for this system",
 		ManyTopics:       "Pestle runs side topics with their own operations only on NATS and Kafka",
 		ReplicaRead:      "Pestle does not implement reading each replica of this system",
+		Keys:             "Pestle does not implement message keys for this system",
+		Rebalance:        "the consumers of Pestle's channels do not share partitions on this system",
 	}
 }
 
@@ -261,7 +267,8 @@ func existingTopicCannot() Reasons {
 	return Reasons{}.
 		and("the run changes no topic", Operate, TopicAdmin, Reassign, ReassignInternal, SetReplicas).
 		and("a channel starts at the topic's end, so it must exist before the first message", LateSubscriber, LateChannel).
-		and("the run reads only its own part of the topic", ReplicaRead)
+		and("the run reads only its own part of the topic", ReplicaRead).
+		and("on a compacted topic, the run's keys could replace other people's messages", Keys)
 }
 
 // LacksHTTP reports whether some external broker has no admin address.

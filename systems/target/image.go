@@ -27,17 +27,20 @@ func (t Target) imageNodes(k Kind) (list []Node) {
 	return list
 }
 
+// ValidImage reports whether a text can be the name of a container image.
+func ValidImage(name string) bool {
+	const letters = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+	return strings.Trim(name, letters+"._-/:@") == "" && strings.Trim(name, ".-/:@") == name
+}
+
 // checkImage returns the first key that does not suit target.image, and the reason.
 func (t Target) checkImage() (key, why string) {
-	const (
-		letters = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-		remove  = "cannot be used with target.image; remove one of them"
-	)
+	const remove = "cannot be used with target.image; remove one of them"
 	for _, rule := range []struct {
 		broken   bool
 		key, why string
 	}{
-		{strings.Trim(t.Image, letters+"._-/:@") != "" || strings.Trim(t.Image, ".-/:@") != t.Image, "image", "must be the name of an image, such as apache/kafka:4.0.0"},
+		{!ValidImage(t.Image), "image", "must be the name of an image, such as apache/kafka:4.0.0"},
 		{t.Description != nil, "image", "applies only to a built-in system"},
 		{t.Auth != nil, "auth", remove}, {t.ExistingTopic != "", "existing_topic", remove},
 		{t.Program != "", "program", remove}, {t.Disk != "", "disk", remove}, {t.Plant != "", "plant", remove},

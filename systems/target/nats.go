@@ -7,16 +7,16 @@ func nats() Kind {
 	const uncopied = "a stream with a source gets a message only after its acknowledgement"
 	return Kind{
 		Name: "nats", port: 4222, httpPort: 8222, About: "NATS with JetStream", SharesTopics: true, TakesConfig: true,
-		product: "NATS",
+		product: "NATS", assumes: natsClients,
 		topics:  natsTopics(),
 		files:   fileLayout{size: 32_000, overhead: 34 + len("NATS/1.0\r\nNats-Msg-Id: \r\n\r\n"), named: true},
 		dangers: natsDangers, stalls: natsStalls, replicas: "num_replicas",
 		headline:       []string{"storage", "num_replicas", "retention", "sync_interval"},
 		unsafeDefaults: Properties{{Name: "sync_interval", Value: "2m0s"}},
 		risks: []risk{
-			{setting: "storage", values: []string{"memory"}, after: BrokerEnded, why: "keeps the stream only in memory", remedy: "file", isReadBack: true},
-			{setting: "sync_interval", values: []string{"2m", "default"}, after: PowerWasLost, why: "acknowledges a message before it is synced, so a power loss can lose it", remedy: "always", isReadBack: true},
-			{setting: "replicas", values: []string{"one"}, after: BrokerEnded, cluster: true, why: "keeps the stream on a single server", remedy: "all"},
+			{setting: "storage", values: []string{"memory"}, after: BrokerEnded, why: "keeps the stream only in memory", remedy: "file", change: "create the stream with storage: file", isReadBack: true},
+			{setting: "sync_interval", values: []string{"2m", "default"}, after: PowerWasLost, why: "acknowledges a message before it is synced, so a power loss can lose it", remedy: "always", change: "set sync_interval: always in the block jetstream of each server", isReadBack: true},
+			{setting: "replicas", values: []string{"one"}, after: BrokerEnded, cluster: true, why: "keeps the stream on a single server", remedy: "all", change: "give the stream num_replicas: 3"},
 		},
 		WithoutHTTP: Reasons{}.and("only the monitoring port shows the metadata leader and the replicas", MetadataLeader, Reassign, SetReplicas),
 		Logins:      Logins{Password: true, Token: true, CredentialsFile: true, Advice: "it takes user with password_env or password_file, token_env or token_file, credentials_file, or cert and key"},
@@ -33,7 +33,7 @@ func nats() Kind {
 				Durations: "2m", SyncsSince: map[string]string{"best": "2.10"},
 			},
 			{Name: "storage", About: "where the stream stores its messages", Choices: []string{"file", "memory"}, property: "storage"},
-			{Name: "replicas", About: "whether the stream is replicated to three servers (all) or stored on only one (one)", Choices: []string{"all", "one"}, property: "replicas"},
+			{Name: "replicas", About: "whether the stream is replicated to three servers (all) or stored on only one (one)", Choices: []string{"all", "one"}, Spellings: map[string]string{"3": "all", "1": "one"}, property: "replicas"},
 			{
 				Name: "retention", About: "whether the stream retains every message (limits), only those that some consumer has not acknowledged (interest), or each message until its one consumer acknowledges it (workqueue)", Choices: []string{"limits", "interest", "workqueue"},
 				property: "retention",

@@ -24,7 +24,7 @@ func (t Target) TypicalRecovery() int64 {
 
 // MovesLeaders reports whether the target makes a given broker the leader on request.
 func (t Target) MovesLeaders() bool {
-	k, _ := Find(t.Kind) // a described system does not
+	k, _ := Find(t.Kind)      // a described system does not
 	if t.Kind == "rabbitmq" { // it takes the same calls as a read of the replicas
 		_, isRefused := t.Refuses("", ReplicaRead)
 		return !isRefused

@@ -21,6 +21,8 @@ func pestle() Kind {
 		ReadsUnreadChannel: true,
 		MovesLeaders:       true,
 		Can:                append(nsqProtocol(), Ephemeral, Maintenance, Tuning, OtherUsers, Leader, MetadataLeader, PeerLinks, Wipe, Replace, Resize, Upgrade, FeatureLevels, FinishUpgrade, TopicAdmin, ReplicaRead),
-		Cannot:             Reasons{Values: "the broker does not compact topics by key", ManyTopics: "the feature drawn-topics does that for Pestle's own broker"}.and("every broker holds a replica of every topic", Reassign, ReassignInternal, SetReplicas),
+		Cannot: Reasons{Values: "the broker does not compact topics by key", ManyTopics: "the feature drawn-topics does that for Pestle's own broker"}.
+			and("every broker holds a replica of every topic", Reassign, ReassignInternal, SetReplicas).
+			and("the workload's topic has no partitions; the feature rebalance tests those on a side topic", Keys, Rebalance),
 	}
 }

@@ -9,11 +9,11 @@ func rabbitmq() Kind {
 	return Kind{
 		Name: "rabbitmq", port: 5672, httpPort: 15672, About: "RabbitMQ", SharesTopics: true, TakesConfig: true,
 		product: "RabbitMQ",
-		dangers: rabbitMQDangers, stalls: rabbitMQStalls, replicas: "x-quorum-initial-group-size",
+		assumes: rabbitMQClients, dangers: rabbitMQDangers, stalls: rabbitMQStalls, replicas: "x-quorum-initial-group-size",
 		headline: []string{"x-queue-type", "x-quorum-initial-group-size", "ha-mode", "ha-params"},
 		risks: []risk{
-			{setting: "messages", values: []string{"transient"}, after: BrokerEnded, why: "lets a classic queue drop its messages in a restart", remedy: "persistent"},
-			{setting: "queues", values: []string{"mirrored"}, after: BrokerEnded, cluster: true, why: "can promote a mirror that lacks confirmed messages", remedy: "quorum", isReadBack: true},
+			{setting: "messages", values: []string{"transient"}, after: BrokerEnded, why: "lets a classic queue drop its messages in a restart", remedy: "persistent", change: "publish with delivery_mode=2, and wait for the publisher confirm"},
+			{setting: "queues", values: []string{"mirrored"}, after: BrokerEnded, cluster: true, why: "can promote a mirror that lacks confirmed messages", remedy: "quorum", change: "declare the queues with x-queue-type=quorum", isReadBack: true},
 		},
 		WithoutHTTP: Reasons{}.and("only the management API lists the queues and their leaders", Leader, MetadataLeader, TopicAdmin),
 		Logins:      Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},
@@ -35,7 +35,7 @@ func rabbitmq() Kind {
 				property: "x-queue-type",
 				Cannot:   map[string]Reasons{"classic": {ReplicaRead: onlyQuorum}, "mirrored": {ReplicaRead: onlyQuorum}},
 			},
-			{Name: "messages", About: "whether messages survive a restart of the node", Choices: []string{"persistent", "transient"}},
+			{Name: "messages", About: "whether messages survive a restart of the node; the delivery_mode 2 is persistent, and 1 is transient", Choices: []string{"persistent", "transient"}, Spellings: map[string]string{"2": "persistent", "1": "transient"}},
 			{
 				Name: "dead_lettering", About: "whether each message, and each requeue, passes a delay queue that forwards it as a dead letter, and with which strategy; without quorum queues, at-least-once is the same as none", Choices: []string{"none", "at-least-once", "at-most-once"}, Unlisted: true, Since: map[string]string{"at-least-once": "3.10", "at-most-once": "3.10"},
 				Cannot: map[string]Reasons{"at-most-once": {ReplicaRead: "a dead letter is in no queue while it is forwarded at most once"}},
@@ -75,7 +75,7 @@ func rabbitmq() Kind {
 func rabbitmqStream() Kind {
 	return Kind{
 		Name: "rabbitmq-stream", port: 5552, httpPort: 15672, About: "RabbitMQ streams",
-		product:  "RabbitMQ",
+		product: "RabbitMQ", assumes: rabbitMQStreamClients,
 		headline: []string{"initial-cluster-size"}, replicas: "initial-cluster-size", stalls: rabbitMQStreamStalls,
 		WithoutHTTP:  Reasons{},
 		Logins:       Logins{Password: true, VHost: true, Advice: "it takes user with password_env or password_file, or cert and key, and a vhost that the user may use"},

@@ -6,12 +6,12 @@ func redis() Kind {
 	return Kind{
 		Name: "redis", port: 6379, About: "Redis Streams", SharesTopics: true, TakesConfig: true,
 		product: "Redis", flagExample: "--maxmemory=1gb",
-		dangers: redisDangers, headline: []string{"appendonly", "appendfsync", "maxmemory-policy"},
+		assumes: redisClients, dangers: redisDangers, headline: []string{"appendonly", "appendfsync", "maxmemory-policy"},
 		unsafeDefaults: Properties{{Name: "appendonly", Value: "no"}, {Name: "appendfsync", Value: "everysec"}},
 		risks: []risk{
-			{setting: "appendonly", values: []string{"no"}, after: BrokerEnded, why: "keeps new messages only in memory", remedy: "yes", isReadBack: true},
-			{setting: "appendfsync", values: []string{"everysec", "no"}, after: PowerWasLost, why: "acknowledges a message before it is synced, so a power loss can lose it", remedy: "always", isReadBack: true},
-			{setting: "acks", values: []string{"primary"}, after: BrokerEnded, cluster: true, why: "acknowledges a message before the replicas have it, so a failover can lose it", remedy: "all"},
+			{setting: "appendonly", values: []string{"no"}, after: BrokerEnded, why: "keeps new messages only in memory", remedy: "yes", change: "set appendonly yes and appendfsync always", isReadBack: true},
+			{setting: "appendfsync", values: []string{"everysec", "no"}, after: PowerWasLost, why: "acknowledges a message before it is synced, so a power loss can lose it", remedy: "always", change: "set appendfsync always", isReadBack: true},
+			{setting: "acks", values: []string{"primary"}, after: BrokerEnded, cluster: true, why: "acknowledges a message before the replicas have it, so a failover can lose it", remedy: "all", change: "make each producer call WAIT for every replica after XADD, and send again if fewer answer; min-replicas-to-write alone only limits the loss"},
 		},
 		Logins: Logins{Password: true, PasswordAlone: true, Advice: "it takes password_env or password_file, with user for an ACL user"},
 		Names:  []string{"group", "field"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "redis://",

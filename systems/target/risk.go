@@ -32,6 +32,7 @@ type risk struct {
 	// remedy is a value of the setting, and why is then a clause whose subject is the setting.
 	// Otherwise both are sentences.
 	why, remedy string
+	change      string // for a remedy that is a value: what an owner does to get it, as an imperative clause
 }
 
 // LossySettings returns a sentence or two for each setting that is known to lose acknowledged
@@ -54,7 +55,7 @@ func (t Target) SaferSettings(outage Outage) (list []string) {
 func (t Target) describeRisks(outage Outage, withReadBack bool) (list []string) {
 	for _, r := range t.findRisks(outage, withReadBack) {
 		if r.safer != "" {
-			r.text += " Use --set " + r.safer + "."
+			r.text += " To test that, use --set " + r.safer + "."
 		}
 		list = append(list, r.text)
 	}
@@ -70,7 +71,7 @@ type takenRisk struct {
 func (t Target) findRisks(outage Outage, withReadBack bool) (list []takenRisk) {
 	k, _ := Find(t.Kind) // an unknown kind has no risks
 	if t.Durability == "memory" && outage >= BrokerEnded {
-		list = append(list, takenRisk{"The setting durability=memory acknowledges a message before it is on disk.", "target.durability=fsync"})
+		list = append(list, takenRisk{"The setting durability=memory acknowledges a message before it is on disk. In production, start the broker with --durability=fsync.", "target.durability=fsync"})
 	}
 	for _, r := range k.risks {
 		if r.isReadBack && !withReadBack {
@@ -87,7 +88,7 @@ func (t Target) findRisks(outage Outage, withReadBack bool) (list []takenRisk) {
 			continue
 		}
 		if slices.Contains(k.Settings[at].Choices, r.remedy) {
-			list = append(list, takenRisk{"The setting " + r.setting + "=" + value + " " + r.why + ".", "target.settings." + r.setting + "=" + r.remedy})
+			list = append(list, takenRisk{"The setting " + r.setting + "=" + value + " " + r.why + ". In production, " + r.change + ".", "target.settings." + r.setting + "=" + r.remedy})
 		} else {
 			list = append(list, takenRisk{text: r.why + ". " + r.remedy})
 		}

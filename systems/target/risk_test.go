@@ -21,6 +21,9 @@ func TestEveryRiskNamesChoicesOfASetting(t *testing.T) {
 			if !slices.Contains(k.Settings[at].Choices, r.remedy) && !strings.HasSuffix(r.remedy, ".") {
 				t.Errorf("%s: the remedy %q is neither a choice nor a sentence", k.Name, r.remedy)
 			}
+			if slices.Contains(k.Settings[at].Choices, r.remedy) && r.change == "" {
+				t.Errorf("%s: the risk of %s does not say what to change in production", k.Name, r.setting)
+			}
 		}
 	}
 }

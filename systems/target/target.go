@@ -9,6 +9,7 @@
 package target
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -154,9 +155,11 @@ type Kind struct {
 	dangers  func(p Properties, copies int) []Danger // See Target.Dangers.
 	stalls   func(Properties) []Danger               // See Target.StallsIn.
 	headline []string                                // See Target.Matters.
+	assumes  func(Target) string                     // See Target.Assumes.
 
 	unsafeDefaults Properties // The defaults that lose messages; see Target.Dangers.
 	replicas       string     // The property that counts a topic's replicas; see Target.Replicas.
+	partitionFlag  string     // The key in target.flags that sets a topic's partitions; see Target.WithPartitions.
 
 	Name, About string
 
@@ -248,6 +251,9 @@ type Setting struct {
 	Least, Most int64    // Bounds of a numeric setting; Least is the default.
 	AtStart     bool     // Whether it is applied at broker start, and so cannot be set for external brokers.
 
+	// Spellings maps the vendor's own words to the choices that they mean. A plan has only the choices.
+	Spellings map[string]string
+
 	// Durations is the choice that any duration counts as in risks and conditions, or "" if the setting
 	// takes only its choices.
 	Durations string
@@ -323,6 +329,11 @@ func (t Target) Choice(setting string) string {
 		return s.Durations
 	}
 	return value
+}
+
+// Canonical returns the choice that a vendor's spelling of a setting means, or else the value itself.
+func (t Target) Canonical(setting, value string) string {
+	return cmp.Or(t.describeSetting(setting).Spellings[value], value)
 }
 
 // UnknownSetting returns the clause that follows the key of a setting that the system lacks.

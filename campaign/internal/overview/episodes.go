@@ -43,7 +43,9 @@ type episodeCell struct {
 
 func episodeTables(c result.Campaign) (tables []episodeTable) {
 	for _, s := range c.Scenarios {
-		onBrokers := slices.DeleteFunc(slices.Clone(s.Episodes), func(e result.EpisodeCount) bool { return e.Victim == faults.VictimConsumer })
+		onBrokers := slices.DeleteFunc(slices.Clone(s.Episodes), func(e result.EpisodeCount) bool {
+			return e.Victim == faults.VictimConsumer || e.Victim == faults.VictimMember
+		})
 		if len(onBrokers) > 0 {
 			tables = append(tables, newEpisodeTable(s.Name, onBrokers))
 		}

@@ -278,6 +278,7 @@ func (p *packer) describeSetup(m *markdown) {
 	for _, row := range [][2]string{
 		{"System", system},
 		{"Settings", strings.Join(settings, ", ")},
+		{"Clients", f.Plan.Assumes()},
 		{"Flags", strings.Join(t.Flags, " ")},
 		{"Command line", p.commandLine()},
 		{"Scenario", fmt.Sprintf("%s, seed %d, world %s", f.Run.Scenario, f.Run.Seed, f.Run.World)},

@@ -53,7 +53,7 @@ func isPestles(plan scenarios.Plan, p scenarios.Process) bool {
 	case p.Role == faults.Broker:
 		return plan.Compose == nil && scenarios.Own(plan.Target)
 	}
-	return p.Role == faults.Producer || p.Role == faults.Consumer
+	return (p.Role == faults.Producer || p.Role == faults.Consumer) && plan.Workload.ClientImage() == ""
 }
 
 // needsContainer reports whether a fault acts on the container of a process.

@@ -66,3 +66,11 @@ func TestTheTestOfAServiceKeepsItsPods(t *testing.T) {
 		t.Errorf("place %d, want %d", got, Alone)
 	}
 }
+
+func TestAClientInTheUsersImageHasItsOwnContainer(t *testing.T) {
+	plan := planOf("kafka")
+	plan.Workload.Program = &scenarios.ClientProgram{Image: "own-client"}
+	if got := Of(plan, producer); got != Alone {
+		t.Errorf("place %d, want %d", got, Alone)
+	}
+}

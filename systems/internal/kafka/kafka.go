@@ -5,7 +5,7 @@
 // A channel is the consumer group <topic>.<channel>, and a position is
 // "<partition>/<offset>". A message is an ordinary Kafka record: the key is the message ID,
 // the value is the payload, and the "checksum" header holds the hex SHA-256 of the value.
-// The input of an application under test has its own key, and its ID is in the value.
+// A message with a key of its own, such as the input of an application, has its ID in the value.
 //
 //	system := kafka.New(target.Target{Kind: "kafka", Nodes: 3}.Complete())
 //	err := system.Prepare(ctx, site) // configuration files and formatted directories

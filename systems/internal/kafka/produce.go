@@ -39,7 +39,7 @@ const (
 )
 
 // producer publishes messages without transactions. It chooses the partition by hashing the
-// message ID.
+// record key.
 type producer struct {
 	client      *kafka.Client
 	acks        kafka.RequiredAcks
@@ -121,9 +121,10 @@ func recordOf(topic string, s workload.Send) (kafka.Record, error) {
 	}, nil
 }
 
-// valueOf returns a message's payload. It is never nil, which compaction takes for a deletion.
+// valueOf returns a message's payload, or all of it if the record's key is not its ID. It is never nil, which
+// compaction takes for a deletion.
 func valueOf(topic string, s workload.Send) ([]byte, error) {
-	if workload.IsMalformed(s.Body) {
+	if s.Key != "" || workload.IsMalformed(s.Body) {
 		return append([]byte{}, s.Body...), nil
 	}
 	m, _, err := workload.Decode(topic, "", s.Body)

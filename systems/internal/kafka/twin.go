@@ -82,7 +82,7 @@ func (s *System) Wanted() target.Properties {
 
 // acks returns the setting of Pestle's producers.
 func (s *System) acks() target.Property {
-	return s.BySetting("acks", "acks", cmp.Or(map[string]string{"leader": "1", "none": "0"}[s.Settings["acks"]], "all"))
+	return s.BySetting("acks", "acks", s.KafkaAcks())
 }
 
 // wantedNumber returns a count that the workload's topic is to have. The scenario's number of partitions

@@ -29,6 +29,7 @@ func episodesOf(p scenarios.Plan) *node {
 			text("queue", string(e.Queue)).always(), messages, text("impairment", e.Impairment), text("error", d.Error), on("all_files", d.AllFiles),
 			text("blow", string(e.Blow)), text("model", d.Model), text("moment", e.Moment).always(), text("again", d.Again),
 			text("victim", e.Victim).always(), broker, on("long", d.Long), on("idle", d.Idle), text("channel", e.Channel), on("chained", d.Chained),
+			on("new_coordinator", d.NewCoordinator),
 		))
 	}
 	return list("episodes", items...).onLines()

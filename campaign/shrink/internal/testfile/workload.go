@@ -26,11 +26,18 @@ func workloadOf(w scenarios.Workload) *node {
 	return mapping("workload",
 		text("topic", topic), text("delivery", deliveryOf(w)), consume, text("discovery", w.Discovery), clientOf(w),
 		mapping("producers", number("count", int64(len(w.Producers))), spanOf("rate", form.Rates, w.Producers, rate), spanOf("pending", form.Numbers, w.Producers, pending)),
-		span("payload", form.Sizes, int64(first.MinSize), int64(first.MaxSize)),
+		keysOf(w), span("payload", form.Sizes, int64(first.MinSize), int64(first.MaxSize)),
 		mapping("send", duration("timeout", w.Timeout), number("tries", int64(w.Tries)), duration("backoff", w.Backoff)),
 		deferral, channelsOf(w.Consumers), duration("msg_timeout", w.MsgTimeout), valuesOf(w.Values),
 		number("topics", int64(len(w.Topics))), text("topics_with", sharedTraits(w.Topics)),
 	).onLines()
+}
+
+func keysOf(w scenarios.Workload) *node {
+	if !w.NeedsKeys() {
+		return nil
+	}
+	return number("keys", int64(w.Keys))
 }
 
 // withoutRefusedKeys removes the keys below a path that the target has no use for. A plan has a value for each

@@ -108,3 +108,6 @@ func (l *Ledger) IsSending(producer string) bool {
 func (l *Ledger) Delivers(channel string, since int64) bool {
 	return l.deliveredAt[channel] >= since || l.Waiting(channel, 0) == 0
 }
+
+// HasJoined reports whether a consumer has been assigned a partition since a time, and has then had a delivery.
+func (l *Ledger) HasJoined(consumer string, since int64) bool { return l.joinedAt[consumer] >= since }

@@ -29,6 +29,8 @@ type Ledger struct {
 	bytes        int64            // the sizes of all sends
 	servedAt     map[string]int64 // by producer, when it began the latest send that was acknowledged
 	deliveredAt  map[string]int64 // by channel, the time of its latest delivery
+	assignedAt   map[string]int64 // by consumer, when it was last assigned a partition
+	joinedAt     map[string]int64 // by consumer, the latest of those times that a delivery has followed
 	excusedUntil int64            // see Excuse
 	publishes    []publish        // those that have ended since the last call of ForgetPublishes
 }
@@ -59,7 +61,10 @@ type publish struct{ from, to int64 }
 
 // New returns the ledger of a workload with these channels, and with a lease in ns.
 func New(channels []string, lease int64) *Ledger {
-	return &Ledger{channels: channels, lease: lease, byID: map[string]*message{}, servedAt: map[string]int64{}, deliveredAt: map[string]int64{}}
+	return &Ledger{
+		channels: channels, lease: lease, byID: map[string]*message{}, servedAt: map[string]int64{}, deliveredAt: map[string]int64{},
+		assignedAt: map[string]int64{}, joinedAt: map[string]int64{},
+	}
 }
 
 // Observe records a line of the history.
@@ -117,6 +122,7 @@ func (l *Ledger) observeDelivery(e *history.Event) {
 	case history.Consume:
 		d.deliveredAt, d.holder = e.T, e.Src
 		d.dueAt, d.expiresAt = 0, 0
+		l.joinedAt[e.Src] = l.assignedAt[e.Src]
 		l.deliveredAt[e.Channel] = max(l.deliveredAt[e.Channel], e.T)
 	case history.Requeue:
 		d.holder, d.dueAt = "", e.T+e.Defer
@@ -137,6 +143,8 @@ func (l *Ledger) observeNote(e *history.Event) {
 		if m, channel := l.byID[e.ID], slices.Index(l.channels, e.Channel); m != nil && channel >= 0 {
 			m.copies[channel].expiresAt = e.T + l.lease
 		}
+	case history.NoteAssigned:
+		l.assignedAt[e.Src] = e.T
 	case history.NoteStarted:
 		l.forgetEarlierLife(e.Src)
 	}
