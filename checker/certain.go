@@ -88,7 +88,7 @@ func (c *Checker) Down() bool {
 	}
 	d := deadline{from: c.owedSince, allowed: c.cfg.Recovery, slack: c.recoveries.allowance(), on: &c.run.onBrokers.any, ignores: slowStart}
 	isNeeded := c.recoveries.halfDown() || c.producing.sendsAfter(d.plain())
-	return isNeeded && c.run.passed(d, c.run.now-starvationLag) && c.hasMissedRecovery()
+	return isNeeded && c.run.provesMiss(d, c.run.now-starvationLag) && c.hasMissedRecovery()
 }
 
 // hasMissedRecovery reports whether a violation of a broker's or a producer's recovery is certain.
@@ -108,7 +108,7 @@ func (p *producerProgress) sendsAfter(t int64) bool {
 func (p *producerProgress) isOverdueInWindow() bool {
 	return p.run.quiet.open && slices.ContainsFunc(p.each, func(w windowSends) bool {
 		isWaiting := w.open && w.pace.waitingSince > 0
-		return isWaiting && p.run.passed(p.run.ackBy(w.pace.waitingSince), p.run.now-starvationLag)
+		return isWaiting && p.run.provesMiss(p.run.ackBy(w.pace.waitingSince), p.run.now-starvationLag)
 	})
 }
 

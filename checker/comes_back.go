@@ -238,7 +238,7 @@ func (p *comesBack) neededForStart(broker int) *scope {
 func (p *comesBack) noteOverdue() {
 	for broker := range p.brokers {
 		if b := &p.brokers[broker]; p.awaited(b) && b.overdue == nil {
-			if d, _, suspended := p.deadline(broker); !suspended && p.run.passed(d, p.run.now-starvationLag) {
+			if d, _, suspended := p.deadline(broker); !suspended && p.run.provesMiss(d, p.run.now-starvationLag) {
 				late := p.late(*b)
 				due, _ := p.run.due(d)
 				b.overdue = func(outcome string) Violation { return late(due, outcome) }

@@ -6,7 +6,7 @@ import (
 )
 
 // deadline is an obligation to do something within a time. Its clock stops while the test
-// machine is stalled, while a broker that it depends on waits for CPU, and while a slow first
+// machine is stalled, while a broker or a client that it depends on waits for CPU, and while a slow first
 // start explains a slow recovery. No excuse cancels it.
 type deadline struct {
 	from, allowed int64
@@ -34,6 +34,27 @@ func (r *run) passed(d deadline, t int64) bool {
 	}
 	due, _ := r.due(d)
 	return t > due
+}
+
+// lackedCPU reports whether a broker or a client that the deadline depends on waited for a CPU for most of the
+// time until t. The extension may then be too short, because a starved process also misses timeouts, and
+// repeats work.
+func (r *run) lackedCPU(d deadline, t int64) bool {
+	return d.ignores&cpuStarved == 0 && r.mostlyStarved(d.from, t, d.on)
+}
+
+func (r *run) mostlyStarved(from, to int64, on *scope) bool {
+	return r.lasted(from, to, (to-from)/2+1, cpuStarved, on)
+}
+
+// provesMiss reports whether an obligation that is unmet at time t is a violation on any machine.
+func (r *run) provesMiss(d deadline, t int64) bool { return r.passed(d, t) && !r.lackedCPU(d, t) }
+
+// doubtForCPU rules out a pass because of a violation that a lack of CPU may explain.
+func (r *run) doubtForCPU(f *findings, v Violation) {
+	if f.doubt == "" {
+		f.doubt = fmt.Sprintf("a time limit was missed at %s (%s), but a broker or a client was waiting for CPU for most of that time; use a less loaded machine", r.at(v.T), describe(v.Code))
+	}
 }
 
 // timeout returns the deadline for something that the harness waited for from the given time
@@ -64,6 +85,8 @@ func (r *run) metAt(f *findings, d deadline, t int64, violation func(due int64) 
 			f.extend(by, due-d.plain())
 		case r.lasted(due, due+noticeLag, t-due, cpuStarved, d.on): // Starvation is sampled, and recorded as the end of its sample.
 			f.extend(cpuStarved, t-d.plain())
+		case r.lackedCPU(d, t):
+			r.doubtForCPU(f, violation(due))
 		default:
 			f.add(violation(due))
 		}
@@ -79,10 +102,13 @@ func (r *run) unmet(f *findings, d deadline, violation func(due int64) Violation
 }
 
 func (r *run) judgeUnmet(f *findings, d deadline, t int64, violation func(due int64) Violation, unknown func(*findings, Violation, excuseCause)) {
-	if due, by := r.due(d); t >= due {
-		f.add(violation(due))
-	} else {
+	switch due, by := r.due(d); {
+	case t < due:
 		unknown(f, violation(d.plain()), by)
+	case r.lackedCPU(d, t):
+		r.doubtForCPU(f, violation(due))
+	default:
+		f.add(violation(due))
 	}
 }
 
@@ -108,7 +134,7 @@ func (r *run) addDoubt(f *findings, v Violation, by excuseCause) {
 	}
 	why := "the brokers' first start had been slow"
 	if by&cpuStarved != 0 {
-		why = "a broker was waiting for CPU"
+		why = "a broker or a client was waiting for CPU"
 	} else if by&machineStall != 0 {
 		why = "the machine was stalled"
 	}

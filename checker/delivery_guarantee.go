@@ -18,7 +18,7 @@ func declareDeliveryGuarantee() declaration {
 			Slug: DeliveryGuarantee, Class: Safety,
 			Statement:  "every duplicate is explained by a retry, requeue, timeout or fault, and a refused message is never read",
 			Needs:      "the run must deliver a message; with at-least-once delivery, some message must also be retried, redelivered or in flight during a fault; with idempotent delivery, the target must recognize some retry as a duplicate",
-			Exemptions: "a redelivery is allowed if a process, network or clock fault hit the consumer, the delivering broker or their link after the previous delivery; a fault on a follower does not count; a disk error may lose a finish of that time; a target that forwards messages between its queues may redeliver without a fault; a retry may be stored again once the target's rules let it forget the idempotency key",
+			Exemptions: "a redelivery is allowed if a process, network or clock fault hit the consumer, the delivering broker or their link after the previous delivery; a fault on a follower does not count; a disk error may lose a finish of that time; a redelivery after a timeout is inconclusive if a broker or a client lacked CPU for most of that time; a target that forwards messages between its queues may redeliver without a fault; a retry may be stored again once the target's rules let it forget the idempotency key",
 			Headline:   "Message {id} was delivered more often than any retry, requeue or fault can explain",
 		},
 		causes: []Cause{
@@ -132,7 +132,27 @@ func (p *deliveryGuarantee) delivered(m *message, d *delivery, s *stream, by *co
 		}
 		onPaths := p.run.laterOnPaths(lost, ways...)
 		timedOut := p.timeoutBeforeFinish(m, d, e)
-		p.run.suspect(&p.findings, lag, violation, func() excuseCause { return onPaths() | timedOut() })
+		starved := p.timeoutUnderStarvation(m, d, e)
+		p.run.judgeLater(&p.findings, lag, func(f *findings) {
+			switch {
+			case f.excuse(onPaths() | timedOut()):
+				f.excusedLater++
+			case starved():
+				p.run.doubtForCPU(f, violation)
+			default:
+				f.add(violation)
+			}
+		})
+	}
+}
+
+// timeoutUnderStarvation returns a function that says whether the delivery d may have timed out before its
+// redelivery e, while its broker or a client lacked the CPU to pass on the message or the finish.
+func (p *deliveryGuarantee) timeoutUnderStarvation(m *message, d *delivery, e *history.Event) func() bool {
+	from, to, broker := max(m.firstAttempt(), d.deliveredAt-p.run.lease()), e.T, p.run.onBrokers.of(d.broker)
+	mayHaveTimedOut := p.run.leaseOver(from, to)
+	return func() bool {
+		return mayHaveTimedOut && (p.run.mostlyStarved(from, to, broker) || p.run.mostlyStarved(from, to, &p.run.onWorkload))
 	}
 }
 

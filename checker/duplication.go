@@ -11,6 +11,8 @@ type Duplication struct {
 	// KeyWindow is how long, in ns of its wall clock, the target remembers an idempotency key.
 	// 0 means for the whole run.
 	KeyWindow int64
+	// IgnoresWallClock says that the window is measured on a clock that does not jump.
+	IgnoresWallClock bool
 
 	// A broker that restores the keys from its stored messages lacks those of removed messages.
 	// These fields say that it removes a message once it is consumed, or at any time.
@@ -45,7 +47,7 @@ func (p *deliveryGuarantee) mayHaveForgotten(m *message, e *history.Event) bool 
 	restoredSince := func(t int64) bool {
 		return t <= stored && p.run.onBrokers.during(anyBroker, t, stored, gone|disruptiveCall) != 0
 	}
-	return rules.KeyWindow > 0 && (stored-from >= rules.KeyWindow || p.run.onBrokers.during(anyBroker, from, stored, clockJump) != 0) ||
+	return rules.KeyWindow > 0 && (stored-from >= rules.KeyWindow || p.run.onBrokers.during(anyBroker, from, stored, clockJump.when(!rules.IgnoresWallClock)) != 0) ||
 		rules.ForgetsAny && restoredSince(from) ||
 		rules.ForgetsConsumed && m.firstRead.consumer != "" && restoredSince(m.firstRead.at)
 }

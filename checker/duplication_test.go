@@ -20,16 +20,17 @@ func TestARetryIsStoredAgainOnlyIfItsKeyMayBeForgotten(t *testing.T) {
 		edits []string
 		fails bool
 	}{
-		"keys last for ever":               {Duplication{}, []string{early, killed, back}, true},
-		"after the window":                 {short, []string{early}, false},
-		"within the window":                {long, []string{early}, true},
-		"within the window, read after it": {long, []string{late}, true},
-		"the clock jumped":                 {long, []string{early, "+ 1000 h fault clock-jump broker-1 effective 1"}, false},
-		"more copies than sends":           {short, []string{early, "+ 4000 o1 consume p1-1 @3 pos=0/3"}, true},
-		"consumed before a restart":        {Duplication{ForgetsConsumed: true}, []string{early, killed, back}, false},
-		"consumed after a restart":         {Duplication{ForgetsConsumed: true}, []string{late, killed, back}, true},
-		"removable, with a restart":        {Duplication{ForgetsAny: true}, []string{late, killed, back}, false},
-		"removable, without a restart":     {Duplication{ForgetsAny: true, ForgetsConsumed: true}, []string{early}, true},
+		"keys last for ever":                  {Duplication{}, []string{early, killed, back}, true},
+		"after the window":                    {short, []string{early}, false},
+		"within the window":                   {long, []string{early}, true},
+		"within the window, read after it":    {long, []string{late}, true},
+		"the clock jumped":                    {long, []string{early, "+ 1000 h fault clock-jump broker-1 effective 1"}, false},
+		"the clock of the window cannot jump": {Duplication{KeyWindow: long.KeyWindow, IgnoresWallClock: true}, []string{early, "+ 1000 h fault clock-jump broker-1 effective 1"}, true},
+		"more copies than sends":              {short, []string{early, "+ 4000 o1 consume p1-1 @3 pos=0/3"}, true},
+		"consumed before a restart":           {Duplication{ForgetsConsumed: true}, []string{early, killed, back}, false},
+		"consumed after a restart":            {Duplication{ForgetsConsumed: true}, []string{late, killed, back}, true},
+		"removable, with a restart":           {Duplication{ForgetsAny: true}, []string{late, killed, back}, false},
+		"removable, without a restart":        {Duplication{ForgetsAny: true, ForgetsConsumed: true}, []string{early}, true},
 	} {
 		cfg := testConfig()
 		cfg.Idempotent, cfg.Duplication = true, c.rules

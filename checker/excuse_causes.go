@@ -143,7 +143,7 @@ func Excuses() []Excuse {
 		{"unanswered-delete", "an unanswered request to delete a topic may have been executed late", "the topic", late},
 		{"unanswered-publish", "an unanswered publish may have been executed late", "the topic", late},
 		{"known-stall", "an episode triggered a known bug that only delays the system, and the scenario avoids that bug", "the deadlines that the run's omission for the bug names", "after the time that the omission gives"},
-		{"cpu-starvation", "a broker waited for CPU", "the broker, and the workload if it depends on that broker", "after the time that the broker waited"},
+		{"cpu-starvation", "a broker or a client waited for CPU", "the broker, and the workload if it depends on that process", "after the time that the process waited"},
 		{"slow-start", "the brokers' first start was slow, or they have stored a large backlog, so a recovery may be slow too", "the workload after a fault, and a restarted broker", "after twice the time of the first start; for the workload, at most one recovery bound after the fault or the broker's readiness; a large backlog adds the time that it took to send, up to a minute"},
 		{"cluster-slow", "the brokers or the harness were too slow for checks that depend on time", "the side topics", atOnce},
 		{"broker-rejoining", "a restarted broker was rejoining a cluster that then offers messages to its dead consumers, as a quorum queue does", "the order of marked redeliveries on the channels that the broker had served", "when the broker is ready"},

@@ -147,6 +147,10 @@ func (p *survival) check(f *findings, d deadline, ends bool, v Violation) {
 		p.run.excuseWithDoubt(f, v, by)
 		return
 	}
+	if p.run.lackedCPU(d, max(due, p.run.now-starvationLag)) {
+		p.run.doubtForCPU(f, v)
+		return
+	}
 	f.add(v)
 	p.result.Failed = true
 }

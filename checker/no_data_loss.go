@@ -61,6 +61,7 @@ func declareNoDataLoss() declaration {
 			{NoDataLoss, "messages-read-back", "messages read back", "message read back"},
 			{NoDataLoss, "messages-expired", "messages expired after they were consumed", "message expired after it was consumed"},
 			{NoDataLoss, "acked-during-", "acked messages at risk during ", "acked message at risk during "},
+			{NoDataLoss, counterUndelivered, "acked messages missing on a channel that was not drained", "acked message missing on a channel that was not drained"},
 			{NoDataLoss, "messages-passed-over", "undelivered messages overtaken by later ones", "undelivered message overtaken by later ones"},
 		},
 	}
@@ -280,6 +281,10 @@ func (p *noDataLoss) result() rawResult {
 			drained++
 		case !p.drain.mayMissLastMessages(s):
 			missing = append(missing, p.unproven(s))
+			if n := p.countUndelivered(s); n > 0 {
+				exposure[counterUndelivered] += n
+				missing = append(missing, count(n, "acked message has", "acked messages have")+" not reached "+s.String()+", and may be lost")
+			}
 		}
 	}
 	if found.total == 0 { // Check for partly delivered batches only if no message was lost, since a loss may explain them.
@@ -401,4 +406,31 @@ func (p *noDataLoss) unproven(s *stream) string {
 		why = "the last message of " + strings.Join(names, ", ") + " was not consumed"
 	}
 	return fmt.Sprintf("%s was not fully drained: %s", s, why)
+}
+
+// counterUndelivered is the code of the counter of the messages that may be lost, without a proof.
+const counterUndelivered = "messages-undelivered"
+
+// countUndelivered returns the number of acked messages that a channel owes and has never delivered.
+func (p *noDataLoss) countUndelivered(s *stream) (n int64) {
+	for m := p.run.waiting.first; m != nil; m = m.next {
+		if m.topic != s.topic {
+			continue
+		}
+		a := &m.arrivals[s.slot]
+		if a.expected() && !a.consumed && a.stored == 0 && p.run.dueOn(m, s) <= p.run.now {
+			n++
+		}
+	}
+	return n
+}
+
+// PossibleLoss returns the clause of Missing about acked messages that were not delivered, or "".
+func (v Verdict) PossibleLoss() string {
+	for _, p := range v.Properties {
+		if p.Required && p.Status == Inconclusive && p.Counters[counterUndelivered] > 0 {
+			return p.missingClause()
+		}
+	}
+	return ""
 }

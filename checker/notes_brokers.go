@@ -18,6 +18,8 @@ func (c *Checker) brokerNote(e *history.Event) error {
 		c.run.neighbourSetup = runnote.Read[runnote.Settled](e).Took
 	case history.NoteStarved:
 		c.recordStarvation(e)
+	case history.NoteClientStarved:
+		c.recordClientStarvation(e)
 	case history.NoteMemory:
 		c.memory.checkSample(c.run.brokers.of(e.Target), e)
 	case history.NoteStorage:

@@ -163,7 +163,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 		e.Ref, err = strconv.Atoi(args[3])
 	case "started":
 		e.Try, err = strconv.Atoi(args[0])
-	case "exited", "crashed", "absent", "restarted", "ready", "starved", "memory", "storage", "changing", "added", "removed", "leads", "received", "leader-asked", "leader-settled":
+	case "exited", "crashed", "absent", "restarted", "ready", "starved", "client-starved", "memory", "storage", "changing", "added", "removed", "leads", "received", "leader-asked", "leader-settled":
 		e.Target = args[0]
 	case "watched", "settled", "rebooted":
 	case "app", "app-started", "app-starved", "app-effect", "app-effect-name", "app-effect-gone", "app-read", "app-final", "app-unreadable", "app-caveat":

@@ -49,6 +49,12 @@ func (c *Checker) recordStarvation(e *history.Event) {
 	}
 }
 
+// recordClientStarvation handles a note that a producer or a consumer waited for CPU.
+func (c *Checker) recordClientStarvation(e *history.Event) {
+	waited := runnote.Read[runnote.ClientStarved](e).For
+	c.run.onWorkload.grant(cpuStarved, e.T-max(0, min(waited, e.T)), e.T)
+}
+
 // workloadNeeds reports whether the workload's progress may depend on a broker now. It does
 // not if other brokers serve all clients, and none of the brokers is recovering.
 func (c *Checker) workloadNeeds(broker int) bool {

@@ -16,7 +16,7 @@ func starvedFor(ms int) (edits []string) {
 	return edits
 }
 
-// Starvation extends deadlines, and excuses nothing else. Without any CPU time, no deadline
+// Starvation extends deadlines and timeouts, and excuses nothing else. Without any CPU time, no deadline
 // can pass. With nearly all of it, each violation stays.
 func TestStarvationExemptsOnlyMissedDeadlines(t *testing.T) {
 	for _, row := range violations {
@@ -28,6 +28,7 @@ func TestStarvationExemptsOnlyMissedDeadlines(t *testing.T) {
 			v := verdictOf(t, testConfig(), clean.edit(t, slices.Concat(row.edits, starvedFor(100))...).events(t))
 			p := v.property(t, row.slug)
 			late := p.Class == Liveness && row.cause != "a broker crashed" && row.cause != "a broker exited unexpectedly"
+			late = late || row.name == "consumed-again-in-spite-of-touches" // a starved broker may time out before it reads a touch
 			switch {
 			case !late && v.Status != Fail, late && v.Status == Fail:
 				t.Errorf("starved: %s", explain(v))
@@ -50,15 +51,16 @@ func TestStarvationExtendsADeadlineByItsLength(t *testing.T) {
 		edits []string
 		want  Status
 	}{
-		"ready within the extension":            {[]string{starved, "+ 4900 h ready broker-1"}, Pass},
-		"the starvation is recorded afterwards": {[]string{starved, "+ 4400 h ready broker-1"}, Pass},
-		"ready after the extension":             {[]string{starved, "+ 5100 h ready broker-1"}, Fail},
-		"another broker was starved":            {[]string{"+ 4500 h starved broker-2 defer=3000", "+ 4900 h ready broker-1"}, Fail},
-		"starved after the deadline":            {[]string{"+ 4500 h starved broker-1 defer=2000", "+ 4600 h ready broker-1"}, Fail},
-		"the run ends within the extension":     {[]string{starved, "+ 4900 h phase end"}, Inconclusive},
-		"it never returns":                      {[]string{starved, "+ 190000 h phase end"}, Fail},
-		"the harness gives up on it":            {[]string{starved, "+ 121000 h absent broker-1"}, Fail},
-		"a later fault does not excuse it":      {[]string{starved, "+ 9000 h fault pause broker-2 effective 2", "+ 9500 h fault pause broker-2 ended 2", "+ 9600 h ready broker-1"}, Fail},
+		"ready within the extension":             {[]string{starved, "+ 4900 h ready broker-1"}, Pass},
+		"the starvation is recorded afterwards":  {[]string{starved, "+ 4400 h ready broker-1"}, Pass},
+		"late, and starved for most of the time": {[]string{starved, "+ 6500 h ready broker-1"}, Inconclusive},
+		"late, and starved for less than half":   {[]string{starved, "+ 7100 h ready broker-1"}, Fail},
+		"another broker was starved":             {[]string{"+ 4500 h starved broker-2 defer=3000", "+ 4900 h ready broker-1"}, Fail},
+		"starved after the deadline":             {[]string{"+ 4500 h starved broker-1 defer=1700", "+ 4600 h ready broker-1"}, Fail},
+		"the run ends within the extension":      {[]string{starved, "+ 4900 h phase end"}, Inconclusive},
+		"it never returns":                       {[]string{starved, "+ 190000 h phase end"}, Fail},
+		"the harness gives up on it":             {[]string{starved, "+ 121000 h absent broker-1"}, Fail},
+		"a later fault does not excuse it":       {[]string{starved, "+ 9000 h fault pause broker-2 effective 2", "+ 9500 h fault pause broker-2 ended 2", "+ 9600 h ready broker-1"}, Fail},
 	} {
 		p := verdictOf(t, testConfig(), restart.edit(t, c.edits...).events(t)).property(t, ComesBack)
 		if p.Status != c.want || p.Total > 1 || c.want == Pass && (p.Obligations.Extended["cpu-starvation"] != 1 || p.Bounds[boundLongestExtension] != 3e9) {
@@ -81,7 +83,7 @@ func TestAStarvedPeerExtendsTheDeadlineOfAReplica(t *testing.T) {
 		want        Status
 	}{
 		"ready within the extension":   {"+ 4900 h ready broker-1", false, Pass},
-		"ready after the extension":    {"+ 5100 h ready broker-1", false, Fail},
+		"ready after the extension":    {"+ 7100 h ready broker-1", false, Fail},
 		"the harness gives up on it":   {"+ 121000 h absent broker-1", false, Fail},
 		"the brokers do not replicate": {"+ 4900 h ready broker-1", true, Fail},
 	} {
@@ -105,7 +107,7 @@ func TestAnAbsentBrokerGetsTheAllowanceOfASlowStart(t *testing.T) {
 		141000 h absent broker-1`
 	cfg := testConfig()
 	cfg.Exact = false
-	for starved, want := range map[string]Status{"100000": Inconclusive, "60000": Fail} {
+	for starved, want := range map[string]Status{"100000": Inconclusive, "59000": Fail} {
 		p := verdictOf(t, cfg, restart.edit(t, "+ 130000 h starved broker-1 defer="+starved).events(t)).property(t, ComesBack)
 		if p.Status != want {
 			t.Errorf("starved for %s ms: got %s, want %s", starved, p.Status, want)
@@ -120,5 +122,34 @@ func TestAnAbsentBrokerGetsTheAllowanceOfASlowStart(t *testing.T) {
 func TestDeadlineMetDuringStarvationPasses(t *testing.T) {
 	if v := verdictOf(t, testConfig(), clean.edit(t, starvedFor(100)...).events(t)); v.Status != Pass {
 		t.Error(explain(v))
+	}
+}
+
+func TestARedeliveryAfterATimeoutOnABusyMachineIsInconclusive(t *testing.T) {
+	const finished script = `
+		0    h  phase boot
+		100  p1 attempt 1
+		110  p1 ack 1
+		2900 o1 consume p1-1 @1
+		2901 o1 finish p1-1 @1
+		3200 o1 consume p1-1 @1 attempts=2
+		9000 h  phase end`
+	cfg := testConfig()
+	for name, c := range map[string]struct {
+		timeout int64
+		edits   []string
+		want    Status
+	}{
+		"on a quiet machine":        {3e9, nil, Fail},
+		"the broker was starved":    {3e9, []string{"+ 3300 h starved broker-1 defer=3000"}, Inconclusive},
+		"the consumer was starved":  {3e9, []string{"+ 3300 o1 client-starved o1 defer=3000"}, Inconclusive},
+		"only for a moment":         {3e9, []string{"+ 3300 h starved broker-1 defer=900"}, Fail},
+		"before a timeout was near": {60e9, []string{"+ 3300 h starved broker-1 defer=3000"}, Fail},
+	} {
+		cfg.MsgTimeout = c.timeout
+		v := verdictOf(t, cfg, finished.edit(t, c.edits...).events(t))
+		if p := v.property(t, DeliveryGuarantee); p.Status != c.want || c.want == Inconclusive && !strings.Contains(p.Reason, "waiting for CPU") {
+			t.Errorf("%s: want %s\n%s", name, c.want, explain(v))
+		}
 	}
 }

@@ -146,8 +146,11 @@ func (p *stranded) checkMessage(m *message, s *stream, ends bool) {
 	v := Violation{ID: m.String(), Channel: s.channel, T: due, Code: CauseMessageStranded, Detail: fmt.Sprintf(
 		"%s is lost or stranded after episode %d: it was acked at %s, and %s on %s by %s, although %s since %s",
 		m, p.episode, p.run.at(m.ackedAt), what, s, p.run.at(due), calm, p.run.at(p.calm))}
+	isOverdue := p.run.now > due+starvationLag || p.run.cfg.Exact && p.run.now > due
 	switch {
-	case p.run.now > due+starvationLag, p.run.cfg.Exact && p.run.now > due:
+	case isOverdue && p.run.lackedCPU(d, p.run.now-starvationLag):
+		p.run.doubtForCPU(&p.doubt, v)
+	case isOverdue:
 		m.arrivals[s.slot].stranded = true
 		p.found = append(p.found, strandedMessage{v, m, s})
 	case ends:

@@ -136,3 +136,20 @@ func TestAFrozenConsumerMustNotKeepItsMessages(t *testing.T) {
 		}
 	}
 }
+
+func TestALateMessageIsNotStrandedIfTheMachineWasMostlyBusy(t *testing.T) {
+	for note, want := range map[string]Status{
+		"h starved broker-1 defer=680":   Inconclusive,
+		"o1 client-starved o1 defer=680": Inconclusive,
+		"h starved broker-1 defer=300":   Fail,
+	} {
+		lines := settledRun + "28000 o1 consume p1-1 @1 target=broker-1;"
+		for at := 4000; at <= 28_000; at += 1000 {
+			lines += strconv.Itoa(at) + " " + note + ";"
+		}
+		p := hazardVerdict(t, hazardConfig(1), lines).property(t, Drain)
+		if p.Status != want || want == Inconclusive && !strings.Contains(p.Reason, "for most of that time") {
+			t.Errorf("%s: got %+v, want %s", note, p, want)
+		}
+	}
+}

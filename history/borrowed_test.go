@@ -31,6 +31,8 @@ var plainUses = map[string]string{
 	"checker retryable":                                    "Defer Size",
 	"checker run.joinBatch":                                "Defer",
 	"history/failover Watch.send":                          "Defer",
+	"reports/figures channels.answered":                    "Defer",
+	"reports/figures channels.sent":                        "Defer",
 	"reports messageMoment":                                "Size",
 	"reports/internal/suspects delivery.answer":            "Defer",
 	"reports/internal/suspects messages.add":               "Defer",

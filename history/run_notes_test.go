@@ -40,6 +40,8 @@ func wantNote[N comparable](t *testing.T, note N, read func(*Event) N, line Even
 func TestRunNotesKeepTheirLines(t *testing.T) {
 	wantLine(t, runnote.Starved{Broker: "broker", For: 1}, runnote.Read,
 		Event{What: NoteStarved, Target: "broker", Defer: 1})
+	wantLine(t, runnote.ClientStarved{Client: "client", For: 1}, runnote.Read,
+		Event{What: NoteClientStarved, Target: "client", Defer: 1})
 	wantLine(t, runnote.Memory{Broker: "broker", Bytes: 1, Entries: 2}, runnote.Read,
 		Event{What: NoteMemory, Target: "broker", Size: 1, Held: 2})
 	wantLine(t, runnote.Storage{Broker: "broker", Bytes: 1}, runnote.Read,

@@ -109,6 +109,8 @@ func (s *summary) brokerState() (text string) {
 		}
 	}
 	switch {
+	case !s.Verbose && s.machineMayHideLoss():
+		text += DescribeBrokerState(s.run, s.verdict, summaryViewLines)
 	case s.has(cutBrokerView):
 	case s.Verbose:
 		text += DescribeBrokerState(s.run, s.verdict, 0)
@@ -116,6 +118,14 @@ func (s *summary) brokerState() (text string) {
 		text += DescribeBrokerState(s.run, s.verdict, summaryViewLines)
 	}
 	return text
+}
+
+// machineMayHideLoss reports whether a busy machine is blamed for a run that has not accounted for its
+// messages. The brokers' view may then be the only sign of a loss, so no summary leaves it out.
+func (s *summary) machineMayHideLoss() bool {
+	isOpen := func(p checker.Property) bool { return p.Slug == checker.NoDataLoss && p.Status == checker.Inconclusive }
+	hasAcks := s.run.Figures != nil && s.run.Figures.Acked > 0
+	return s.run.wasTooBusy() && hasAcks && slices.ContainsFunc(s.verdict.Properties, isOpen)
 }
 
 // stateView is the page's section about the brokers' own view.

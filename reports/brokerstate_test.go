@@ -5,7 +5,9 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/internal/gap"
 	"pestle/reports/evidence"
+	"pestle/reports/figures"
 )
 
 func withState(s *synthetic) *synthetic {
@@ -58,5 +60,23 @@ func TestAPassingRunWarnsAboutReplicasThatDiffer(t *testing.T) {
 	text := summaryText(t, s.run, checker.Verdict{Status: checker.Pass}, SummaryOptions{})
 	if !strings.HasPrefix(text, "PASS") || !strings.Contains(text, "The replicas of stream orders differ") || strings.Contains(text, "own view") {
 		t.Errorf("the summary is:\n%s", text)
+	}
+}
+
+func TestAPossibleLossComesBeforeTheBusyMachine(t *testing.T) {
+	run, verdict := everyPropertyPasses()
+	run.Skipped = []gap.Gap{gap.New(gap.Unavailable, gap.BusyMachine, "the machine was too busy for a verdict")}
+	run.Figures = &figures.Figures{Acked: 1237}
+	run.BrokerState = &BrokerState{Snapshots: []evidence.Snapshot{{Nodes: []evidence.NodeView{{Process: "broker-1", Summary: []string{"stream orders: 0 messages"}}}}}}
+	for i := range verdict.Properties {
+		if p := &verdict.Properties[i]; p.Slug == checker.NoDataLoss {
+			p.Status, p.Reason, p.Counters = checker.Inconclusive, "9 acked messages may be lost", map[string]int64{"messages-undelivered": 9}
+		}
+	}
+	verdict.Status, verdict.Reason = checker.Inconclusive, "no-data-loss: 9 acked messages may be lost"
+	text := summaryText(t, run, verdict, SummaryOptions{MaxLines: 24})
+	before, _, blamesMachine := strings.Cut(text, "too busy")
+	if !blamesMachine || !strings.Contains(before, "stream orders: 0 messages") || !strings.Contains(before, "cause      no-data-loss: 9 acked") {
+		t.Errorf("the summary is\n%s", text)
 	}
 }

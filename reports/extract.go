@@ -67,7 +67,7 @@ func (x *Extract) keeps(e *history.Event) bool {
 		return x.keptIDs[id]
 	}
 	return e.What != history.NoteTick && e.What != history.NoteCommitted && e.What != history.NoteStarved && e.What != history.NoteListed &&
-		e.What != history.NoteEffectsRead && e.What != history.NoteAppStarved && e.What != history.NoteEffect && !queue.IsRecord(e.What)
+		e.What != history.NoteEffectsRead && e.What != history.NoteAppStarved && e.What != history.NoteClientStarved && e.What != history.NoteEffect && !queue.IsRecord(e.What)
 }
 
 func (x *Extract) count(e *history.Event) {

@@ -26,6 +26,9 @@ func (r Run) notTested(v checker.Verdict) []subject.Gap {
 			all = gap.Add(all, g)
 		}
 	}
+	if f := r.Figures; f != nil && f.Load.IsMissed() {
+		all = append(all, gap.New(gap.BelowRate, gap.MissedRate, f.Load.Shortfall()).WithSwitch(f.Load.Remedy()))
+	}
 	for _, g := range r.Faults.Gaps() {
 		if !slices.ContainsFunc(all, func(o subject.Gap) bool { return o.Name == g.Name }) {
 			all = append(all, g)

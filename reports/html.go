@@ -376,6 +376,9 @@ func describeProducers(plan scenarios.Plan) string {
 		return ""
 	}
 	mode := "at least once, up to " + format.Counted(int64(plan.Workload.Tries), "try") + " per message"
+	if plan.Workload.RetriesUntilRecovered() {
+		mode = "at least once, with retries until the brokers have had their time to recover"
+	}
 	if plan.Workload.AtMostOnce {
 		mode = "at most once"
 	} else if plan.Workload.Idempotent {

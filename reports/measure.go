@@ -14,7 +14,10 @@ import (
 // This file connects a run with its figures.
 
 func newMeter(plan scenarios.Plan) *figures.Meter {
-	config := figures.Config{Brokers: plan.Target.Size(), Tries: plan.Workload.Tries, Intervals: map[string]int64{}}
+	config := figures.Config{Brokers: plan.Target.Size(), Tries: plan.Workload.Tries, Intervals: map[string]int64{}, MsgTimeout: plan.Workload.MsgTimeout, SetsRate: plan.SetsRate()}
+	for _, c := range plan.Workload.Consumers {
+		config.Consumers = append(config.Consumers, figures.Consumer{Name: c.Name, Channel: c.Channel, InFlight: c.InFlight})
+	}
 	for _, p := range plan.Workload.Producers {
 		if !p.OnRequest {
 			config.Intervals[p.Name] = p.Interval

@@ -164,6 +164,9 @@ func (r Run) inconclusiveReasons(v checker.Verdict) []string {
 	} else if v.Reason != "" {
 		why = append(why, v.Reason)
 	}
+	if i := slices.Index(why, v.PossibleLoss()); i > 0 && r.wasTooBusy() { // a loss matters more than the machine
+		why = slices.Concat(why[i:i+1], why[:i], why[i+1:])
+	}
 	if len(why) == 0 {
 		return []string{"no property was checked"}
 	}
@@ -183,6 +186,10 @@ func (r Run) caveat(v checker.Verdict) string {
 		clauses = append(clauses, v.Reason)
 	}
 	return strings.Join(clauses, "; ")
+}
+
+func (r Run) wasTooBusy() bool {
+	return slices.ContainsFunc(r.Skipped, func(g subject.Gap) bool { return g.Name == gap.BusyMachine })
 }
 
 func isInconclusive(g subject.Gap) bool { return g.Level() == gap.Inconclusive }

@@ -85,7 +85,7 @@ func (t *Tally) Observe(e *history.Event) {
 		t.Totals.Requeues++
 	case history.Note:
 		_, instanceStarved := e.AppNote().(appnote.Starved)
-		t.starved = t.starved || instanceStarved || e.What == history.NoteStarved
+		t.starved = t.starved || instanceStarved || e.What == history.NoteStarved || e.What == history.NoteClientStarved
 	case history.Fault:
 		if e.Edge == history.EdgeEffective {
 			t.Faults[e.What]++

@@ -53,6 +53,12 @@ func (p *Plan) preferIdempotence() {
 	}
 }
 
+// onlyDrives reports whether the workload only supplies a test of a service or a sweep with messages.
+func (p Plan) onlyDrives() bool { return p.Demands().HasService || p.Files != nil }
+
+// SetsRate reports whether the producers must reach their rate for the run to speak for its scenario.
+func (p Plan) SetsRate() bool { return !p.onlyDrives() && !p.Workload.DefaultRate }
+
 // Client returns the configuration of the named producer or consumer, or an error if the
 // plan has no such client.
 func (p Plan) Client(name string) (workload.Config, error) {
@@ -62,6 +68,7 @@ func (p Plan) Client(name string) (workload.Config, error) {
 			config := workload.ProducerConfig{
 				ProducerPlan: producer, Topic: w.Topic, Channels: w.Channels(), MsgTimeout: w.MsgTimeout,
 				Tries: w.Tries, Backoff: w.Backoff, Timeout: w.Timeout, Keys: w.Keys, Input: demands.Input, Caller: demands.OwnInputs,
+				Recovery: min(p.Phases.Recovery, p.Phases.DrainWithin/2), // the rest is for the last messages
 			}
 			return config, nil
 		}
@@ -74,11 +81,22 @@ func (p Plan) Client(name string) (workload.Config, error) {
 	return nil, fmt.Errorf("plan: there is no producer or consumer %q", name)
 }
 
+// RetriesUntilRecovered reports whether the producers have no limit on their tries.
+func (w Workload) RetriesUntilRecovered() bool { return w.Tries == workload.UntilRecovered }
+
+// plannedTries returns the number of tries of one message for which a plan must have time.
+func (w Workload) plannedTries() int {
+	if w.RetriesUntilRecovered() {
+		return workload.LeastTries
+	}
+	return w.Tries
+}
+
 // longestSend returns the time that the drain must allow for one message. An application's own
 // inputs may still be retried when the drain ends.
 func (w Workload) longestSend() int64 {
 	if w.demands().OwnInputs {
 		return w.Timeout
 	}
-	return maxSendTime(w.Tries, w.Timeout, w.Backoff)
+	return maxSendTime(w.plannedTries(), w.Timeout, w.Backoff)
 }

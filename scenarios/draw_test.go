@@ -37,6 +37,7 @@ faults:
 	}
 	const want = "4c53baecf95f995c134a8cc01954ec635ccaead3341e35568b91258637f895ea"
 	p := expand(t, s, 1)
+	p.Workload.Tries = 4 // the default when the hash was recorded
 	if got := p.Hash(); got != want {
 		t.Errorf("hash of every-draw, seed 1\n got %s\nwant %s\n%s", got, want, p.Timetable())
 	}

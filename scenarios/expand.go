@@ -11,6 +11,7 @@ import (
 	"pestle/history/random"
 	"pestle/internal/form"
 	"pestle/services"
+	"pestle/workload"
 )
 
 // Expand makes every random choice of a run and returns the plan. The same scenario and
@@ -94,6 +95,7 @@ func Expand(s Scenario, seed uint64) (Plan, error) {
 	s.addService(&p)
 	s.addFiles(&p)
 	s.addReplicaRead(&p)
+	p.Workload.DefaultRate = !p.onlyDrives() && !s.hasKey("workload.producers.rate")
 	if err := p.Supported(); err != nil {
 		return Plan{}, fmt.Errorf("%s: seed %d: %w", s.file.Where[""], seed, err)
 	}
@@ -125,8 +127,10 @@ func workloadOf(v form.Values, seed uint64, choose func(of ...string) chooser) W
 		w.Tries = 1
 	case ownInputs:
 		w.Tries = maxTries
+	case w.demands().HasService:
+		w.Tries = workload.LeastTries
 	default:
-		w.Tries = 4
+		w.Tries = workload.UntilRecovered
 	}
 	for n := 1; n <= int(v.Number("workload.producers.count")); n++ {
 		name := producerName(n)

@@ -323,9 +323,9 @@ func TestDefaults(t *testing.T) {
 		`"message-ordering","no-data-loss","producer-progress","consumer-progress","delivery-guarantee"],"scenario":"small",` +
 		`"schema":1,"seed":7,"target":{"durability":"fsync","kind":"pestle"},"workload":{"at_most_once":false,"backoff":50000000,` +
 		`"consume_after_chaos":false,"consumers":[{"channel":"all","in_flight":1,"name":"consumer-all-1","requeue_delay":0,` +
-		`"requeue_permille":0,"seed":` + fmt.Sprint(p.Workload.Consumers[0].Seed) + `}],"msg_timeout":5000000000,"producers":[{"interval":20000000,` +
+		`"requeue_permille":0,"seed":` + fmt.Sprint(p.Workload.Consumers[0].Seed) + `}],"default_rate":true,"msg_timeout":5000000000,"producers":[{"interval":20000000,` +
 		`"max_size":1099,"min_size":100,"name":"producer-1","pending":1,"seed":` + fmt.Sprint(p.Workload.Producers[0].Seed) + `}],` +
-		`"timeout":1000000000,"topic":"orders","tries":4}}` + "\n"
+		`"timeout":1000000000,"topic":"orders","tries":1000000}}` + "\n"
 	if got := string(p.Canonical()); got != want {
 		t.Errorf("plan of the smallest scenario\n got %s\nwant %s", got, want)
 	}

@@ -167,7 +167,7 @@ func (s Scenario) checkTrigger(f faultLine) error {
 		return s.contradiction(at+".acks", "is up to %d, but a chaos phase of %s has at most %d acks", a.acks.Hi, form.FormatDuration(s.phases.Chaos), can)
 	}
 	// Retries count as publish attempts too.
-	if can *= int64(s.most.Tries); a.attempts.Hi > can {
+	if can *= int64(s.most.plannedTries()); a.attempts.Hi > can {
 		return s.contradiction(at+".attempts", "is up to %d, but a chaos phase of %s has at most %d attempts", a.attempts.Hi, form.FormatDuration(s.phases.Chaos), can)
 	}
 	return nil

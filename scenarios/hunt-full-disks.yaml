@@ -15,6 +15,7 @@ network: {latency: 0ms..2ms, spread: 100us..1ms}
 workload:
   topic: orders
   producers: {count: 1, rate: 10/s, pending: 8}
+  send: {tries: 4}
   channels:
     - {name: ordered, consumers: 1, in_flight: 1}
 

@@ -13,6 +13,7 @@ network: {latency: 0ms..1ms, spread: 100us..1ms}
 workload:
   topic: orders
   producers: {count: 1, rate: 1/s, pending: 8}
+  send: {tries: 4}
   defer: {share: 100%, by: 3s..6s} # a backlog for the crashes
   channels:
     - {name: ordered, consumers: 1, in_flight: 1}

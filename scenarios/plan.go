@@ -88,10 +88,12 @@ type Network struct {
 type Workload struct {
 	Topic      string `json:"topic"`        // The topic that the producers publish to.
 	AtMostOnce bool   `json:"at_most_once"` // Whether producers never retry.
-	Tries      int    `json:"tries"`        // Maximum sends per message; 1 with AtMostOnce.
-	Backoff    int64  `json:"backoff"`      // Delay before the first retry; doubles with each retry.
+	Tries      int    `json:"tries"`        // Maximum sends per message; 1 with AtMostOnce, and 1000000 for retries until the recovery bound has passed after the last fault.
+	Backoff    int64  `json:"backoff"`      // Delay before the first retry; doubles with each retry, up to a limit.
 	Timeout    int64  `json:"timeout"`      // Timeout of one send, after which its outcome is unknown.
 	MsgTimeout int64  `json:"msg_timeout"`  // Message timeout that consumers request.
+	// DefaultRate says that the scenario sets no rate, so the producers need not reach theirs.
+	DefaultRate bool `json:"default_rate,omitempty"`
 	// Idempotent makes the client send each message's ID as its idempotency key.
 	Idempotent bool `json:"idempotent,omitempty"`
 	// Keys is the number of different keys of the messages, or 0 if they have none.

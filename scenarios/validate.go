@@ -205,6 +205,9 @@ func (w Workload) validate(bounds form.Table) error {
 	if w.AtMostOnce && w.Tries != 1 {
 		return fmt.Errorf("tries is %d; it must be 1 with at-most-once delivery", w.Tries)
 	}
+	if w.RetriesUntilRecovered() { // a scenario has no number for that
+		w.Tries = maxTries
+	}
 	err := firstError(
 		inBounds(bounds, "workload", w),
 		w.validateClientProgram(),

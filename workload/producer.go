@@ -9,12 +9,7 @@ import (
 	"pestle/internal/runnote"
 )
 
-const (
-	maxRetryPause    = 60_000_000_000 // upper limit of the retry backoff, in ns
-	maxSentinelPause = 500_000_000    // upper limit of the backoff between attempts to send the end-of-run marker, in ns
-
-	millisecond = 1_000_000 // in ns; NSQ's deferrals have millisecond resolution
-)
+const millisecond = 1_000_000 // in ns; NSQ's deferrals have millisecond resolution
 
 // ProducerConfig configures one producer: its part of the plan, plus settings of the whole
 // run. Times are in nanoseconds.
@@ -23,8 +18,9 @@ type ProducerConfig struct {
 	Topic      string
 	Channels   []string // the topic's channels; only passed on to the protocol client
 	MsgTimeout int64    // message timeout; only passed on to the protocol client
-	Tries      int      // maximum attempts per message, ≥ 1; 1 gives at-most-once publishing
-	Backoff    int64    // delay before the first retry, ≥ 1; doubles with each retry, up to a minute
+	Tries      int      // maximum attempts per message, ≥ 1, or UntilRecovered; 1 gives at-most-once publishing
+	Backoff    int64    // delay before the first retry, ≥ 1; doubles with each retry, up to a limit
+	Recovery   int64    // with UntilRecovered, how long retries go on after EvDrain
 	Timeout    int64    // time limit of one attempt, ≥ 1; after it the outcome is unknown
 	Input      Input    // the form of the messages, if an application under test reads them
 	Keys       int      // number of different keys of the messages that are no Input; 0 for none
@@ -86,6 +82,7 @@ type Producer struct {
 	malformed malformedSends
 	phase     producerPhase
 	pause     int64 // current backoff between attempts to send the end-of-run marker
+	drainFrom int64 // time of the first EvDrain
 	sentinel  int64 // earliest time to send the next sentinel message
 }
 
@@ -214,7 +211,7 @@ func (p *Producer) Step(now int64, e Event, fx *Effects) {
 		p.sendSecondCopies(now, fx)
 		p.resumeRetries(now)
 		if p.phase == producing {
-			p.phase = draining
+			p.phase, p.drainFrom = draining, now
 		}
 	case EvStop:
 		p.sendSecondCopies(now, fx)
@@ -425,7 +422,7 @@ func (p *Producer) handleOutcome(now int64, e Event, fx *Effects) {
 	case m.probesLimit:
 		p.lowerLimit(m)
 		p.giveUp(now, m, fx)
-	case p.phase == stopping || m.try >= p.cfg.Tries:
+	case p.phase == stopping || p.hasTriedEnough(now, m):
 		p.giveUp(now, m, fx)
 	default:
 		p.scheduleRetry(now, m, e.Kind, fx)
@@ -449,19 +446,6 @@ func (p *Producer) completeAcked(now int64, id ID, m *outgoing, fx *Effects) {
 		p.phase = sealed
 		p.recorder.note(now, history.NoteSentinel, history.Event{ID: id.String(), Topic: p.cfg.Topic}, fx)
 	}
-}
-
-// retryPause returns the backoff after the given number of attempts. It starts at Backoff
-// and doubles with each attempt, up to maxRetryPause.
-func (p *Producer) retryPause(tries int) int64 {
-	pause := p.cfg.Backoff
-	for ; tries > 1 && pause < maxRetryPause; tries-- {
-		pause *= 2
-	}
-	if p.cfg.Caller {
-		return min(pause, max(p.cfg.Backoff, maxSentinelPause))
-	}
-	return min(pause, maxRetryPause)
 }
 
 func (p *Producer) giveUp(now int64, m *outgoing, fx *Effects) {

@@ -67,7 +67,7 @@ search() {
 # gate_search CODE NAME SHARE fails unless the gate of a search ends with that exit code.
 gate_search() {
 	local code=$1 name=$2 share=$3
-	echo "targets: [{kind: pestle, seeds: 1, max_inconclusive: $share, hazards: [node-crash], accept: [node-crash], properties: [no-data-loss]}]" >"$tmp/search.yaml"
+	echo "targets: [{kind: pestle, seeds: 1, max_inconclusive: $share, hazards: [node-crash], accept: [node-crash, missed-rate], properties: [no-data-loss]}]" >"$tmp/search.yaml"
 	expect "$code" "$pestle" gate --policy "$tmp/search.yaml" "$tmp/$name" --out "$tmp/$name-gate"
 }
 

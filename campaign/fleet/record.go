@@ -157,10 +157,10 @@ func recordOfReal(carried campaign.Result) result.Record {
 	r.Elapsed, r.Version = carried.Run.Elapsed, carried.Run.Environment.Target
 	r.TooSlow = r.Outcome == reports.Inconclusive && gap.IsAboutLoad(carried.Run.Reason(carried.Verdict))
 	r.Overloaded = r.TooSlow || r.Outcome == reports.Inconclusive && carried.Run.Starved
-	// A busy machine causes the other gaps of the run, so the record names only that reason.
+	// A busy machine causes the other gaps of the run, so the record names only that reason, after a possible loss.
 	busy := slices.IndexFunc(carried.Run.Skipped, isBusyMachine)
 	if busy >= 0 {
-		r.Missing = []string{carried.Run.Skipped[busy].Reason}
+		r.Missing = slices.DeleteFunc([]string{carried.Verdict.PossibleLoss(), carried.Run.Skipped[busy].Reason}, func(clause string) bool { return clause == "" })
 	}
 	r.OnlyGaps = carried.Verdict.OnlyGaps && carried.Run.Outcome(checker.Verdict{Status: checker.Pass}) == reports.Passed
 	if r.Outcome == reports.Passed || r.OnlyGaps {

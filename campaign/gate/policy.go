@@ -35,8 +35,7 @@ type Target struct {
 	Seeds      int64 // minimum number of conclusive runs that checked each property
 	Acks       int64 // minimum number of acknowledged messages, over all runs
 	Faults     []Fault
-	Recovery   int64 // maximum counted outage, in ns; 0 means no limit
-	Latency    int64 // maximum p99 latency under faults, in ns; 0 means no limit
+	Limits     []Limit
 
 	MaxInconclusive int64 // maximum share of inconclusive runs in each scenario, in permille
 
@@ -106,7 +105,7 @@ func Keys() form.Table {
 	for _, k := range target.Kinds() {
 		systems = append(systems, k.Name)
 	}
-	return form.Table{
+	return slices.Concat(form.Table{
 		{Path: "max_age_days", Shape: form.Number, Lo: 0, Hi: 366, Default: "1", About: "maximum age of a run, in days; older runs count towards no minimum"},
 		{Path: "subject", Shape: form.Text, Hi: 200, About: "the label that every campaign except the controls must have been given with --subject; pestle gate --subject overrides it"},
 		{Path: "targets", Shape: form.List, Lo: 1, Hi: 100, Required: true, About: "the requirements for each kind of system under test"},
@@ -123,8 +122,7 @@ func Keys() form.Table {
 		{Path: "targets[].faults[].kind", Shape: form.Choice, Choices: kinds, Required: true, About: "kind of fault"},
 		{Path: "targets[].faults[].role", Shape: form.Choice, Choices: []string{string(faults.Broker), string(faults.Producer), string(faults.Consumer), string(faults.Application)}, About: "count only the faults on a broker, producer, consumer or application; without it, all count"},
 		{Path: "targets[].faults[].times", Shape: form.Number, Lo: 1, Hi: million * million, Default: "1", About: "minimum number of times that the fault took effect, summed over the conclusive runs"},
-		{Path: "targets[].recovery", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "maximum time, in any run, for which one producer has no acknowledgement after the start of a fault; time in which nobody could have served it is left out"},
-		{Path: "targets[].latency", Shape: form.Duration, Lo: form.Millisecond, Hi: form.Hour, About: "maximum p99 latency, in any run, of the messages that meet a fault, from the first try to the acknowledgement; the same time is left out, and a message that was given up exceeds any limit"},
+	}, limitKeys(), form.Table{
 		{Path: "controls", Shape: form.List, Lo: 1, Hi: 100, About: "configurations that are known to be unsafe and must fail, to prove that the tests can detect violations"},
 		{Path: "controls[].scenario", Shape: form.Slug, Required: true, About: "name of the scenario"},
 		{Path: "controls[].set", Shape: form.Text, Hi: 200, About: "the control campaign's --set argument, such as target.durability=memory"},
@@ -138,7 +136,7 @@ func Keys() form.Table {
 		{Path: "allowed[].reason", Shape: form.Text, Hi: 2000, Required: true, About: "why the fix can wait"},
 		{Path: "allowed[].until", Shape: form.Text, Hi: 100, Required: true, About: "the last day on which the exception is valid, such as 2027-01-31; or the word fixed, which keeps the exception until the finding stops occurring"},
 		{Path: "allowed[].one_in", Shape: form.Number, Lo: 1, Hi: million, Default: "1", About: "expected rate of the finding, as one in this many runs; the gate fails if the finding occurs significantly more often or has stopped occurring. Without this key, it may occur at any rate, and counts as fixed only after enough clean runs for a rate of 1 in 100"},
-	}
+	})
 }
 
 // Load reads a policy file. A validation error includes its position in the file.
@@ -198,7 +196,7 @@ func bindTarget(v form.Values, at string) Target {
 		Version: v.Text(at + ".version"), Scenarios: v.List(at+".scenarios", nil), Accept: v.List(at+".accept", nil),
 		Hazards: v.List(at+".hazards", nil),
 		Seeds:   v.Number(at + ".seeds"), Acks: v.Number(at + ".acks"),
-		Recovery: v.Number(at + ".recovery"), Latency: v.Number(at + ".latency"), MaxInconclusive: v.Number(at + ".max_inconclusive"),
+		Limits: bindLimits(v, at), MaxInconclusive: v.Number(at + ".max_inconclusive"),
 	}
 	for i := range v.Count(at + ".faults") {
 		one := at + ".faults." + strconv.Itoa(i)

@@ -31,7 +31,7 @@ allowed:
 			t.Fatalf("%s: %v", name, err)
 		}
 		target, e := p.Targets[0], p.Allowed[0]
-		if got := fmt.Sprintf("%s %d %d %s %s %s: %s", target.At, target.Recovery, target.Latency, e.At, e.Lines, e.Owner, e.Reason); got != want {
+		if got := fmt.Sprintf("%s %d %d %s %s %s: %s", target.At, target.Limits[0].Most, target.Limits[1].Most, e.At, e.Lines, e.Owner, e.Reason); got != want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, want)
 		}
 	}

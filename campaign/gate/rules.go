@@ -26,6 +26,7 @@ const (
 	ruleHazard       = "hazard"
 	ruleRecovery     = "recovery"
 	ruleLatency      = "latency"
+	ruleRate         = "rate"
 	ruleHarness      = "harness"
 	ruleException    = "exception"
 	ruleExpired      = "exception-expired"
@@ -49,8 +50,9 @@ func Rules() []Rule {
 		{ruleInconclusive, "The share of inconclusive runs of a scenario must not exceed max_inconclusive."},
 		{ruleProperty, "A required property must have a conclusive result in enough runs, and no violation that the policy does not allow."},
 		{ruleExposure, "The system must have been exposed to enough messages and faults."},
-		{ruleRecovery, "After the start of a fault, no producer may wait longer than the policy's limit."},
-		{ruleLatency, "The p99 latency of messages under faults must stay within the policy's limit."},
+		{ruleRecovery, "After the start of a fault, no producer may wait longer than the policy's limit. A limit with a scope also applies to the channels."},
+		{ruleLatency, "The p99 latency must stay within the policy's limit for each scope."},
+		{ruleRate, "While no fault is active, the producers must reach 90 % of the rate that their scenario sets, unless the policy accepts the gap."},
 		{ruleHarness, "No run or campaign may end in a harness error (a failure of Pestle itself)."},
 		{ruleException, "An exception temporarily allows a known finding."},
 		{ruleExpired, "An exception must be renewed or removed when its end date has passed."},

@@ -45,7 +45,7 @@ func (g *evaluator) newPart(c *Campaign, s *result.Scenario, seen map[string]boo
 	if p.old+p.repeated > 0 {
 		all := p.evidence
 		p.evidence = c.EvidenceOf(*s, kept)
-		p.evidence.Recovery, p.evidence.Latency = all.Recovery, all.Latency // an exceeded limit is like a violation
+		p.evidence.Recovery, p.evidence.Latency, p.evidence.Timings = all.Recovery, all.Latency, all.Timings // an exceeded limit is like a violation
 	}
 	return p
 }

@@ -31,7 +31,10 @@ func (g *evaluator) checkTargets() {
 		}
 		g.checkHazards(t, of)
 		g.checkSweeps(t, of)
-		g.checkLimits(t, of)
+		g.checkRates(t, of)
+		for _, l := range t.Limits {
+			g.checkLimit(t, l, of)
+		}
 	}
 	for _, s := range g.counted {
 		if !slices.ContainsFunc(g.Targets, func(t Target) bool { return t.Kind == s.Target }) {

@@ -137,6 +137,8 @@ type Scenario struct {
 	Recovery *Recovery    `json:"recovery,omitempty"` // the longest counted outage of any run; nil if none was measured
 	Latency  *Latency     `json:"latency,omitempty"`  // the highest p99 under faults of any run; nil if none was measured
 
+	Timings []Timing `json:"timings,omitempty"` // what a policy's limits check; missing in the files of release 0.10.0 and earlier
+
 	Figures *figures.Figures `json:"figures,omitempty"` // what the clients went through in all runs; missing in the files of earlier releases, whose recovery and latency have another meaning
 
 	Assumes []string `json:"assumes,omitempty"` // what the clients did to keep messages safe, such as acks=all; several if seeds draw it

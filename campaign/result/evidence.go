@@ -7,6 +7,7 @@ import (
 	"pestle/checker"
 	"pestle/internal/format"
 	"pestle/reports"
+	"pestle/reports/figures"
 	"pestle/scenarios"
 )
 
@@ -19,6 +20,9 @@ type Evidence struct {
 	Faults   []FaultCount     `json:"faults"`             // fault counts, sorted by kind
 	Recovery *Recovery        `json:"recovery,omitempty"` // slowest recovery; nil if none was measured
 	Latency  *Latency         `json:"latency,omitempty"`  // highest latency; nil if none was measured
+
+	Timings []Timing     `json:"timings,omitempty"` // what a policy's limits check
+	Load    figures.Load `json:"load,omitzero"`     // the rate that the producers reached
 
 	FaultsByRole map[string]int64 `json:"faults_by_role,omitempty"` // faults that took effect; see FaultOnRole
 
@@ -36,7 +40,10 @@ func (s Scenario) Evidence() Evidence {
 	case s.Conclusive != nil:
 		e = *s.Conclusive
 	case s.Runs.Inconclusive == 0:
-		e = Evidence{Acks: s.Acks, Faults: s.Faults, FaultsByRole: s.FaultsByRole, Recovery: s.Recovery, Latency: s.Latency, Hazards: s.Hazards}
+		e = Evidence{Acks: s.Acks, Faults: s.Faults, FaultsByRole: s.FaultsByRole, Recovery: s.Recovery, Latency: s.Latency, Timings: s.Timings, Hazards: s.Hazards}
+		if s.Figures != nil {
+			e.Load = s.Figures.Load
+		}
 	}
 	// Only the properties in s count: a record does not list those that its release lacked.
 	e.Checked = map[string]int64{}

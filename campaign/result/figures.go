@@ -35,6 +35,25 @@ type Recovery struct {
 	Command  string `json:"command"`
 }
 
+// Timing is the worst time that some runs measured in a scope.
+type Timing struct {
+	figures.Timing
+	Command string `json:"command"` // the command that repeats the run
+}
+
+// addTimings keeps those timings of a run that are the worst of their kind.
+func (s *summary) addTimings(to *Scenario, r *Record) {
+	for _, t := range r.Figures.Timings {
+		i := slices.IndexFunc(to.Timings, func(o Timing) bool { return o.Measure == t.Measure && o.Scope == t.Scope && o.Starved == t.Starved })
+		switch {
+		case i < 0:
+			to.Timings = append(to.Timings, Timing{t, s.reproduce(r)})
+		case t.Took > to.Timings[i].Took:
+			to.Timings[i] = Timing{t, s.reproduce(r)}
+		}
+	}
+}
+
 // SetFigures stores a run's figures, which may be nil, and the fields that repeat a part of them.
 func (r *Record) SetFigures(f *figures.Figures) {
 	r.Figures, r.Recovery = f, nil
@@ -77,6 +96,7 @@ func (s *summary) addFigures(list []Scenario) {
 		}
 		if r.Figures != nil {
 			measured[i] = append(measured[i], *r.Figures)
+			s.addTimings(scenario, r)
 		}
 	}
 	for i := range list {

@@ -72,6 +72,26 @@ func (m *Meter) Read(pid int) (ran, waited time.Duration) {
 	return u.ran, u.waited
 }
 
+// ReadProcess is like Read, but leaves out the descendants, which take long to find.
+func (m *Meter) ReadProcess(pid int) (ran, waited time.Duration) {
+	u := m.usageOf([]int{pid})
+	return u.ran, u.waited
+}
+
+// StarvedFor returns the part of an interval in which a process waited for a CPU and had none. It returns 0
+// for less than a quarter, because every machine makes a process wait a little.
+//
+// ran and waited are summed over the threads, which also wait for each other. The time for which the process
+// ran therefore never counts: one that spins is not starved, however many threads it has, and one that
+// hangs does not wait.
+func StarvedFor(interval, ran, waited time.Duration) time.Duration {
+	const share = 4
+	if starved := min(waited, interval-ran); share*starved >= interval {
+		return starved
+	}
+	return 0
+}
+
 func (m *Meter) usageOf(pids []int) (u usage) {
 	before := m.threads
 	m.threads = map[int]procfs.ProcSchedstat{}

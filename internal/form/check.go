@@ -107,6 +107,12 @@ func (v Values) checkKey(n *Node, path string, k Key) error {
 		v.of[path] = value{text: n.text}
 		return nil
 	}
+	if k.OrMap && n.kind == mapping {
+		if len(n.keys) == 0 {
+			return fmt.Errorf("%s: %s is an empty mapping; add one of the keys %s", n.where, path, strings.Join(v.Keys.Children(k.Path), ", "))
+		}
+		k.Shape = Map
+	}
 	if k.OrList && n.kind == sequence {
 		if len(n.items) == 0 {
 			return fmt.Errorf("%s: %s is an empty list; add an item, or write %s", n.where, path, k.wantedInPlaceOfList())

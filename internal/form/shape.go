@@ -62,6 +62,7 @@ type Key struct {
 	Prefix     string // For the shape Choice, a prefix that makes any slug after it an allowed value.
 	Phrase     string // For the shape Choice, a description of the values with a space, which are then allowed too. The caller checks them.
 	OrList     bool   // For the shapes Map and Number, whether a List of Lo to Hi mappings is allowed too. Their keys are under Path[].
+	OrMap      bool   // For the shape Duration, whether a mapping with at least one key is allowed too.
 	OrDuration bool   // For the shape Drawn, whether a duration such as 10s is allowed besides the choices.
 	Verbatim   bool   // Whether a choice that YAML reads as a number or boolean needs no quotes.
 }
@@ -202,7 +203,11 @@ func (k Key) Wanted() string {
 	case Sizes:
 		return "a number of bytes such as 100 or 64KiB or a range such as 100..1099, " + k.Bounds()
 	case Duration:
-		return "a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, " + k.Bounds()
+		text := "a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, " + k.Bounds()
+		if k.OrMap {
+			text += ", or a mapping of such durations"
+		}
+		return text
 	case Durations:
 		return "a duration in us, ms, s, m or h such as 300ms, 1.5s or 1m30s, or a range such as 300ms..2s, " + k.Bounds()
 	case Offsets:

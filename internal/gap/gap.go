@@ -37,7 +37,8 @@ const (
 	Partial     Cause = "partial"     // only a part of it was tested
 	Hazard      Cause = "hazard"      // the history does not show the hazard
 
-	Replaced Cause = "replaced" // a weaker fault ran in its place
+	Replaced  Cause = "replaced"   // a weaker fault ran in its place
+	BelowRate Cause = "below-rate" // the producers did not reach the scenario's rate
 
 	Unavailable   Cause = "unavailable"    // the run could not carry out a part of its plan
 	NotReached    Cause = "not-reached"    // the broker did not reach the point of a sweep's trial
@@ -50,7 +51,7 @@ const (
 // Severity returns the severity of the gaps that have this cause.
 func (c Cause) Severity() Severity {
 	switch c {
-	case Replaced:
+	case Replaced, BelowRate:
 		return BlocksGate
 	case Unavailable, NotReached, NoEffect, CommandFailed, NoBacklog, Unproven:
 		return Inconclusive

@@ -2,6 +2,20 @@ package runnote
 
 // This file has the notes about the workload's clients.
 
+// ClientStarved says that a producer or a consumer waited for a CPU, and had none, just before the line.
+type ClientStarved struct {
+	Client string
+	For    int64
+}
+
+func (n ClientStarved) write() fields {
+	return fields{What: "client-starved", Target: n.Client, Defer: n.For}
+}
+
+func (ClientStarved) read(f fields) ClientStarved {
+	return ClientStarved{Client: f.Target, For: f.Defer}
+}
+
 // Credit says that a consumer is about to set RDY on every broker.
 type Credit struct {
 	Channel string

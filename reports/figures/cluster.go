@@ -47,6 +47,10 @@ func hasRole(process string, role faults.Role) bool {
 	return is == role
 }
 
+func isClient(process string) bool {
+	return hasRole(process, faults.Producer) || hasRole(process, faults.Consumer)
+}
+
 // isAboutBroker reports whether a note changes the state of a broker.
 func isAboutBroker(e *history.Event) bool {
 	switch e.What {
@@ -82,6 +86,11 @@ func (c *cluster) fault(e *history.Event) {
 		return
 	}
 	c.effects = slices.DeleteFunc(c.effects, func(x effect) bool { return x.ref == e.Ref && x.kind == kind })
+}
+
+// isDisturbed reports whether a fault is active, or a broker has yet to come back.
+func (c *cluster) isDisturbed() bool {
+	return len(c.effects) > 0 || slices.ContainsFunc(c.members, func(name string) bool { return c.exited[name] || c.unready[name] })
 }
 
 // impairs reports whether the fault keeps a process or link from working as usual. An operator's procedure
@@ -120,7 +129,7 @@ func (c *cluster) majority(mustBeReady bool) (brokers []string) {
 	return slices.Compact(brokers)
 }
 
-// services returns a function that says what the brokers can now do for a producer.
+// services returns a function that says what the brokers can now do for a client.
 func (c *cluster) services() func(producer string) service {
 	majority, level := c.majority(false), possible
 	switch {

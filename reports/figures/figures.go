@@ -19,6 +19,11 @@
 //   - The producer backed off after a try that had ended in such time, and the brokers were ready.
 //
 // Neither length includes the time for which a producer had nothing to send, beyond its usual interval.
+//
+// # Latency
+//
+// A latency begins when the message was due. A message that a producer missed meanwhile counts as if
+// it had been sent together with the late one.
 package figures
 
 import "slices"
@@ -41,34 +46,42 @@ type Figures struct {
 
 	Outage   *Outage `json:"outage,omitempty"`   // the one with the longest whole wait; nil if no producer sent after a fault
 	Recovery *Outage `json:"recovery,omitempty"` // the one with the longest counted wait, which a policy's recovery limits
+
+	Load    Load     `json:"load,omitzero"`     // the rate that the producers reached; missing unless the scenario sets one
+	Timings []Timing `json:"timings,omitempty"` // what a policy's limits check in each scope; only a single run has them
 }
 
-// Latency describes the times from the first try of some messages to their acknowledgement.
+// Latency describes the times from the moment at which some messages were due to their acknowledgement.
 type Latency struct {
-	Messages int64 `json:"messages"` // number of messages, including those that were given up
-	GivenUp  int64 `json:"given_up"` // number of those that were given up, which count as slower than all others
-	P50      int64 `json:"p50"`      // the median in ns; for several runs, the median of their medians
-	P99      int64 `json:"p99"`      // the 99th percentile in ns, or 9007199254740991 if that message was given up; for several runs, the highest
-	Slowest  int64 `json:"slowest"`  // the longest time of a message that was acknowledged, in ns
+	Messages int64 `json:"messages"`         // number of messages, including those that were given up
+	Missed   int64 `json:"missed,omitempty"` // number of further messages that were due but never sent; they count as if they had left with the next one that was
+	GivenUp  int64 `json:"given_up"`         // number of those that were given up, which count as slower than all others
+	P50      int64 `json:"p50"`              // the median in ns; for several runs, the median of their medians
+	P99      int64 `json:"p99"`              // the 99th percentile in ns, or 9007199254740991 if that message was given up; for several runs, the highest
+	Slowest  int64 `json:"slowest"`          // the longest time of a message that was acknowledged, in ns
 }
 
-// Outage is a time after the start of a fault for which one producer had no acknowledgement.
+// Outage is a time after the start of a fault for which one producer had no acknowledgement, or one channel no delivery.
 type Outage struct {
 	Fault    int    `json:"fault"`             // the fault's number in the plan
 	Kind     string `json:"kind"`              // the fault's kind
 	Target   string `json:"target"`            // the process that the fault hit first
-	Producer string `json:"producer"`          // the producer that waited
+	Producer string `json:"producer"`          // the producer that waited; empty for a channel
+	Channel  string `json:"channel,omitempty"` // the channel that waited; only in timings
+	Episode  int    `json:"episode,omitempty"` // the number of the fault's episode
 	Wait     int64  `json:"wait"`              // the whole wait, in ns
 	Counted  int64  `json:"counted"`           // the wait without the time in which nobody could have served the producer, in ns
 	Unended  bool   `json:"unended,omitempty"` // whether the producer still waited when the run ended
 }
 
 // PerSecond returns the throughput, in acknowledged messages per second.
-func (f Figures) PerSecond() float64 {
-	if f.Sending <= 0 {
+func (f Figures) PerSecond() float64 { return perSecond(f.Acked, f.Sending) }
+
+func perSecond(messages, ns int64) float64 {
+	if ns <= 0 {
 		return 0
 	}
-	return float64(f.Acked) * 1e9 / float64(f.Sending)
+	return float64(messages) * 1e9 / float64(ns)
 }
 
 // Sum returns the figures of several runs: the totals of their messages, and their worst times. It
@@ -86,6 +99,7 @@ func Sum(runs []Figures) *Figures {
 		sum.LostMore = sum.LostMore || f.LostMore
 		sum.Duplicated += f.Duplicated
 		sum.Abandoned += f.Abandoned
+		sum.Load.Add(f.Load)
 		sum.keepLongest(f.Outage)
 		sum.keepLongest(f.Recovery)
 		all = append(all, f.Latency)
@@ -115,6 +129,7 @@ func sumLatencies(runs []Latency) (sum Latency) {
 			continue
 		}
 		sum.Messages += l.Messages
+		sum.Missed += l.Missed
 		sum.GivenUp += l.GivenUp
 		sum.P99 = max(sum.P99, l.P99)
 		sum.Slowest = max(sum.Slowest, l.Slowest)

@@ -1,6 +1,7 @@
 package figures
 
 import (
+	"math"
 	"slices"
 	"strings"
 
@@ -8,11 +9,18 @@ import (
 	"pestle/history"
 )
 
+// never is a time after all events.
+const never = math.MaxInt64
+
 // Config is what a Meter needs of a run's plan.
 type Config struct {
 	Brokers   int              // number of brokers at the start; 0 if the producers call an application
 	Tries     int              // most tries of a message; 0 if unknown
 	Intervals map[string]int64 // time between the new messages of each producer that keeps a pace, in ns
+	SetsRate  bool             // the scenario asks for that pace, so Figures.Load is measured
+
+	Consumers  []Consumer // on at most 64 channels
+	MsgTimeout int64      // in ns
 }
 
 // Fault is a fault that took effect, with what followed it.
@@ -26,13 +34,20 @@ type Fault struct {
 	// the fault, or faults.Never.
 	FirstAck int64
 
-	began int64
+	began    int64
+	episode  int
+	incident *incident
+}
+
+// outage returns an outage that only names the fault.
+func (f *Fault) outage() Outage {
+	return Outage{Fault: f.Ref, Kind: f.Kind, Target: f.Target, Episode: f.episode}
 }
 
 // Meter computes the figures of one history.
 type Meter struct {
-	// OnMessage, if set, is called with the time of each message's first try, and its latency or GivenUp.
-	OnMessage func(firstTry, took int64)
+	// OnMessage, if set, is called with the time at which each message was due, and its latency or GivenUp.
+	OnMessage func(due, took int64)
 
 	config    Config
 	cluster   cluster
@@ -45,19 +60,24 @@ type Meter struct {
 	now, firstTry, lastAck int64
 	draining               bool
 
-	longest          Figures // only its outages are set
-	all, underFaults histogram
-	duplicates       duplicates
+	longest    Figures // only its outages are set
+	all        histogram
+	load       Load
+	scopes     scopes
+	channels   channels
+	starvation starvation
+	duplicates duplicates
 }
 
 // NewMeter returns a Meter that has seen no event.
 func NewMeter(config Config) *Meter {
-	return &Meter{config: config, cluster: newCluster(config.Brokers), byName: map[string]*producer{}, byRef: map[int]*Fault{}, duplicates: newDuplicates()}
+	return &Meter{config: config, cluster: newCluster(config.Brokers), byName: map[string]*producer{}, byRef: map[int]*Fault{}, duplicates: newDuplicates(), channels: newChannels(config)}
 }
 
 // Observe processes the next event of the merged history.
 func (m *Meter) Observe(e *history.Event) {
 	m.now = e.T
+	m.starvation.observe(e)
 	switch e.Ev {
 	case history.Attempt:
 		m.attempt(e)
@@ -65,8 +85,13 @@ func (m *Meter) Observe(e *history.Event) {
 		m.ack(e)
 	case history.Fail, history.Unknown:
 		m.fail(e)
+	case history.Consume:
+		m.consume(e)
 	case history.Finish:
 		m.duplicates.finish(e)
+		m.channels.answered(e)
+	case history.Requeue:
+		m.channels.answered(e)
 	case history.Phase:
 		m.draining = m.draining || e.What == history.PhaseDrain
 	case history.Fault:
@@ -76,13 +101,11 @@ func (m *Meter) Observe(e *history.Event) {
 	}
 }
 
-// Result returns the figures so far, and the faults in the order in which they took effect. Acked and
+// Result returns the figures of the whole history, and the faults in the order in which they took effect. Acked and
 // Lost are left for the caller, who has the totals and the verdict.
 func (m *Meter) Result() (Figures, []Fault) {
 	f := m.longest
 	f.Sending = max(0, m.lastAck-m.firstTry)
-	f.Duplicated, f.Abandoned = m.duplicates.count, m.all.givenUp
-	f.Latency, f.UnderFaults = m.all.latency(), m.underFaults.latency()
 	unended := map[*Fault]Outage{}
 	for _, p := range m.producers {
 		if !p.asking {
@@ -92,11 +115,16 @@ func (m *Meter) Result() (Figures, []Fault) {
 		p.outages(func(of *Fault, o Outage) {
 			o.Unended = true
 			f.keepLongest(&o)
+			m.recordWait(of, o, period{m.now - o.Wait, m.now})
 			if o.Wait > unended[of].Wait {
 				unended[of] = o
 			}
 		})
 	}
+	m.starvation.recordUntil(never)
+	f.Duplicated, f.Abandoned = m.duplicates.count, m.all.givenUp
+	f.Latency, f.Load = m.all.latency(), m.load
+	f.Timings, f.UnderFaults = m.scopes.result()
 	list := make([]Fault, len(m.faults))
 	for i, of := range m.faults {
 		list[i] = *of
@@ -119,7 +147,8 @@ func (m *Meter) producer(name string) *producer {
 			m.firstTry = m.now
 		}
 		name = strings.Clone(name)
-		p = &producer{name: name, interval: m.config.Intervals[name], service: m.cluster.services()(name), now: m.now, open: map[string]*message{}, recovered: true}
+		p = &producer{name: name, interval: m.config.Intervals[name], service: m.cluster.services()(name), now: m.now, recovered: true,
+			open: map[string]*message{}, postponed: map[string]*message{}, calmSince: never}
 		if len(m.faults) > 0 {
 			p.faultBegan(m.faults[len(m.faults)-1])
 		}
@@ -132,10 +161,12 @@ func (m *Meter) producer(name string) *producer {
 
 func (m *Meter) attempt(e *history.Event) {
 	p := m.producer(e.Src)
-	sent := p.open[e.ID]
+	sent := p.find(e.ID)
 	if sent == nil {
-		sent = &message{firstAt: e.T, since: p.clocks, faultsBefore: len(m.faults), metFault: len(m.cluster.effects) > 0 || !p.recovered, isMarker: m.draining}
-		p.open[strings.Clone(e.ID)] = sent
+		sent = &message{firstAt: e.T, since: p.clocks, faultsBefore: len(m.faults), metFault: m.cluster.isDisturbed() || !p.recovered, isMarker: m.draining, schedule: p.scheduleOf(e)}
+		id := strings.Clone(e.ID)
+		p.open[id] = sent
+		m.channels.sent(id, e)
 	}
 	p.beginTry(sent, e.Try)
 }
@@ -153,12 +184,13 @@ func (m *Meter) fail(e *history.Event) {
 func (m *Meter) ack(e *history.Event) {
 	p := m.producer(e.Src)
 	m.lastAck = e.T
-	if sent := p.open[e.ID]; sent != nil {
+	m.channels.acked(e)
+	if sent := p.find(e.ID); sent != nil {
 		m.recordFirstAck(sent, e)
 		p.close(e.ID, sent)
-		m.recordMessage(sent, e.T-sent.firstAt, sent.counted, sent.counted > 0 || p.service != impossible)
+		m.recordMessage(p, sent, true, sent.counted > 0 || p.service != impossible)
 	}
-	p.recovered = true
+	p.recovered, p.calmSince = true, min(p.calmSince, e.T)
 	m.endWait(p)
 }
 
@@ -167,6 +199,7 @@ func (m *Meter) endWait(p *producer) {
 		p.outages(func(of *Fault, o Outage) {
 			of.keepLongest(o)
 			m.longest.keepLongest(&o)
+			m.recordWait(of, o, period{m.now - o.Wait, m.now})
 		})
 	}
 	p.beginWait()
@@ -180,28 +213,14 @@ func (m *Meter) recordFirstAck(sent *message, e *history.Event) {
 	}
 }
 
-// recordMessage adds a message to the latencies. isJudged is false if all its tries fell into left-out time.
-func (m *Meter) recordMessage(sent *message, took, counted int64, isJudged bool) {
-	if sent.isMarker {
-		return
-	}
-	m.all.add(took)
-	if isJudged && m.metFault(sent) {
-		m.underFaults.add(counted)
-	}
-	if m.OnMessage != nil {
-		m.OnMessage(sent.firstAt, took)
-	}
-}
-
-// metFault reports whether a message was open during a fault or before its producer had recovered from
-// one, or had a failed try after one.
-func (m *Meter) metFault(sent *message) bool {
-	return sent.metFault || len(m.faults) > sent.faultsBefore || sent.hadChance && len(m.faults) > 0
-}
-
 func (m *Meter) note(e *history.Event) {
+	m.channels.note(e)
 	switch {
+	case e.What == history.NoteEpisodeBegan:
+		m.scopes.episode = e.Ref
+		m.beginIncident()
+	case e.What == history.NoteEpisodeEnded:
+		m.scopes.episode = 0
 	case isAboutBroker(e):
 		if e.What == history.NoteReady && m.producers == nil { // a history without a plan names its brokers only here
 			m.cluster.join(e.Target)
@@ -211,34 +230,42 @@ func (m *Meter) note(e *history.Event) {
 	case m.byName[e.Src] == nil:
 	case e.What == history.NoteGaveUp:
 		m.giveUp(e)
+	case e.What == history.NotePostponed:
+		m.producer(e.Src).postpone(e.ID)
 	case e.What == history.NoteStarted: // a new process does not know the messages of the old one
 		p := m.producer(e.Src)
 		clear(p.open)
-		p.heldBack, p.idleUntil = 0, e.T+p.interval
+		clear(p.postponed)
+		p.heldBack, p.idleUntil, p.calmSince = 0, e.T+p.interval, never
 	}
 }
 
 func (m *Meter) giveUp(e *history.Event) {
 	p := m.producer(e.Src)
-	sent := p.open[e.ID]
+	sent := p.find(e.ID)
 	if sent == nil {
 		return
 	}
+	delete(m.channels.messages, e.ID)
 	p.close(e.ID, sent)
 	// Pestle never retries a message that it skips, or that probes the size limit.
 	if onPurpose := sent.try == 1 && m.config.Tries > 1; !onPurpose {
-		m.recordMessage(sent, GivenUp, GivenUp, sent.hadChance)
+		m.recordMessage(p, sent, false, sent.hadChance)
 	}
 }
 
 func (m *Meter) fault(e *history.Event) {
+	if e.Edge == history.EdgeEffective {
+		m.faultTookEffect(e)
+	}
 	m.cluster.fault(e)
 	m.updateServices()
 	f := m.byRef[e.Ref]
-	if f == nil && e.Edge == history.EdgeEffective {
-		f = &Fault{Ref: e.Ref, Kind: e.What, Target: e.Target, FirstAck: faults.Never, began: e.T}
-		m.byRef[e.Ref] = f
-		m.faults = append(m.faults, f)
+	if p := m.byName[e.Target]; p != nil && faults.Kind(e.What) == faults.Pause {
+		p.pausedUntil = e.T
+		if e.Edge == history.EdgeEffective {
+			p.pausedUntil = never
+		}
 	}
 	for _, p := range m.producers {
 		if f == nil || p.suspect != nil && !concerns(e, p.name) {
@@ -253,9 +280,21 @@ func (m *Meter) fault(e *history.Event) {
 	}
 }
 
+func (m *Meter) faultTookEffect(e *history.Event) {
+	if m.byRef[e.Ref] == nil {
+		if m.scopes.episode == 0 {
+			m.beginIncident()
+		}
+		f := &Fault{Ref: e.Ref, Kind: e.What, Target: e.Target, FirstAck: faults.Never, began: e.T, episode: m.scopes.episode, incident: m.scopes.current()}
+		m.byRef[e.Ref] = f
+		m.faults = append(m.faults, f)
+	}
+	m.scopes.current().hit(e)
+	m.channels.fault(e)
+}
+
 // concerns reports whether a fault is on a producer, or on no client at all.
 func concerns(e *history.Event, producer string) bool {
-	isClient := func(name string) bool { return hasRole(name, faults.Producer) || hasRole(name, faults.Consumer) }
 	return e.Target == producer || e.Peer == producer || !isClient(e.Target) && !isClient(e.Peer)
 }
 
@@ -263,6 +302,7 @@ func (m *Meter) updateServices() {
 	serviceOf := m.cluster.services()
 	for _, p := range m.producers {
 		p.advance(m.now)
-		p.service = serviceOf(p.name)
+		p.service, p.calmSince = serviceOf(p.name), max(p.calmSince, m.now)
 	}
+	m.channels.updateServices(serviceOf, m.now)
 }

@@ -49,7 +49,8 @@ func (s script) send(producer, counter int, outcome history.Kind, times ...int64
 }
 
 func (s script) measure(brokers int) (Figures, []Fault) {
-	m := NewMeter(Config{Brokers: brokers, Tries: 2, Intervals: map[string]int64{"producer-1": 100 * ms, "producer-2": 100 * ms}})
+	m := NewMeter(Config{Brokers: brokers, Tries: 2, Intervals: map[string]int64{"producer-1": 100 * ms, "producer-2": 100 * ms},
+		SetsRate: true, Consumers: []Consumer{{Name: "consumer-c-1", Channel: "c", InFlight: 1}}})
 	for _, e := range slices.SortedStableFunc(slices.Values(s), func(a, b history.Event) int { return int(a.T/ms - b.T/ms) }) {
 		m.Observe(&e)
 	}
@@ -134,7 +135,7 @@ func TestLatency(t *testing.T) {
 func TestPercentilesAreNeverTooLowAndAtMostOnePercentTooHigh(t *testing.T) {
 	var h histogram
 	for n := range int64(100_000) {
-		h.add((n + 1) * 1000)
+		h.add((n+1)*1000, false)
 	}
 	for percent, exact := range map[int64]int64{50: 50_000_000, 99: 99_000_000} {
 		if got := h.percentile(percent); got < exact || got > exact+exact/100 {

@@ -2,6 +2,7 @@ package figures
 
 import (
 	"slices"
+	"strings"
 
 	"pestle/history"
 )
@@ -34,6 +35,9 @@ type message struct {
 	isMarker       bool   // it only marks the end of the run
 	counted        int64  // its counted time until since
 	since          clocks // the readings at its latest event
+	postponedAt    int64  // when Pestle last began to keep back its retry
+	postponed      int64  // the time for which it has done so
+	schedule
 }
 
 // mark is the start of a wait, as far as one fault is concerned.
@@ -52,8 +56,13 @@ type producer struct {
 	now       int64 // the time of the readings
 	idleUntil int64 // without an open message, the wait runs until then
 
-	open     map[string]*message
-	heldBack int // number of the open messages that are
+	open      map[string]*message
+	heldBack  int                 // number of the open messages that are
+	postponed map[string]*message // the messages that are not open while Pestle keeps back their retry
+
+	unserved    periods // when the clock counted stood still, unless the producer had nothing to send
+	calmSince   int64   // see schedule; never until the first acknowledgement of its process
+	pausedUntil int64   // the end of the latest fault that froze it; never while that lasts
 
 	askedAt   int64 // the time from which it has wanted an acknowledgement, if asking
 	asking    bool
@@ -70,6 +79,10 @@ func (p *producer) advance(now int64) {
 	if len(p.open) == 0 {
 		waited = min(passed, max(0, p.idleUntil-p.now))
 	}
+	allBackOff := len(p.open) > 0 && p.heldBack == len(p.open)
+	if passed > 0 && (p.service == impossible || p.service == possible && allBackOff) {
+		p.unserved.add(period{p.now, now})
+	}
 	p.now = max(p.now, now)
 	p.wait += waited
 	switch p.service {
@@ -81,7 +94,7 @@ func (p *producer) advance(now int64) {
 		p.counted += waited
 	case possible:
 		p.servable += passed
-		if len(p.open) == 0 || p.heldBack < len(p.open) {
+		if !allBackOff {
 			p.counted += waited
 		}
 	}
@@ -128,6 +141,26 @@ func (p *producer) close(id string, m *message) {
 	p.idleUntil = p.now + p.interval
 }
 
+// postpone stops the clocks of a message.
+func (p *producer) postpone(id string) {
+	if m := p.open[id]; m != nil {
+		p.close(id, m)
+		m.postponedAt = p.now
+		p.postponed[strings.Clone(id)] = m
+	}
+}
+
+// find returns the open message with an ID, or nil. It ends the message's postponement.
+func (p *producer) find(id string) *message {
+	if m := p.postponed[id]; m != nil {
+		delete(p.postponed, id)
+		m.postponed += p.now - m.postponedAt
+		m.since = p.clocks
+		p.open[strings.Clone(id)] = m
+	}
+	return p.open[id]
+}
+
 // faultBegan starts to measure the outage of a fault.
 func (p *producer) faultBegan(f *Fault) {
 	if !p.isOverdue() {
@@ -142,7 +175,8 @@ func (p *producer) isOverdue() bool { return p.failed || p.asking && p.now-p.ask
 // outages calls visit with the current wait, once for each fault that it follows.
 func (p *producer) outages(visit func(*Fault, Outage)) {
 	for _, m := range p.marks {
-		o := Outage{Fault: m.fault.Ref, Kind: m.fault.Kind, Target: m.fault.Target, Producer: p.name, Wait: p.wait - m.at.wait, Counted: p.counted - m.at.counted}
+		o := m.fault.outage()
+		o.Producer, o.Wait, o.Counted = p.name, p.wait-m.at.wait, p.counted-m.at.counted
 		// If the producer has kept its pace, the pause before its send was no outage.
 		if asked := p.now - p.askedAt; !p.failed && asked <= p.interval {
 			o.Wait, o.Counted = min(o.Wait, asked), min(o.Counted, asked)

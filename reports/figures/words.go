@@ -48,12 +48,14 @@ func (f Figures) DescribeLost() string {
 	return format.Number(f.Lost)
 }
 
-func (f Figures) throughput() string {
+func (f Figures) throughput() string { return describeRate(f.PerSecond()) }
+
+func describeRate(rate float64) string {
 	const withDecimal = 10
-	if rate := f.PerSecond(); rate > 0 && rate < withDecimal {
+	if rate > 0 && rate < withDecimal {
 		return fmt.Sprintf("%.1f/s", rate)
 	}
-	return format.Number(int64(math.Round(f.PerSecond()))) + "/s"
+	return format.Number(int64(math.Round(rate))) + "/s"
 }
 
 // Lines returns the figures as lines for a terminal, each with its label as its name.
@@ -61,6 +63,9 @@ func (f Figures) Lines() []Item {
 	messages := fmt.Sprintf("%s acked (%s), %s lost, %s duplicated, %s abandoned",
 		format.Number(f.Acked), f.throughput(), f.DescribeLost(), format.Number(f.Duplicated), format.Number(f.Abandoned))
 	lines := []Item{{messages, "messages"}}
+	if f.Load.IsMissed() {
+		lines = append(lines, Item{f.Load.Shortfall() + "; " + f.Load.Remedy(), "warning"})
+	}
 	if f.Latency.Messages > 0 {
 		lines = append(lines, Item{f.Latency.String(), "latency"})
 	}
@@ -96,6 +101,9 @@ func (o Outage) String() string {
 
 func (o Outage) describeWait() string {
 	text := fmt.Sprintf("%s waited %s after %s of %s", o.Producer, format.Span(o.Wait), o.Kind, o.Target)
+	if o.Episode > 0 {
+		text += fmt.Sprint(" in episode ", o.Episode)
+	}
 	if o.Unended {
 		text += ", until the run ended"
 	}

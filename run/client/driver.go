@@ -104,7 +104,16 @@ func Run(ctx context.Context, o Options) error {
 		}
 	}
 	wants.Topic = o.Plan.Workload.Topic
-	c, err := o.connect(ctx, wants, box.put)
+	watch := &cpuWatch{name: o.Name, hasProgram: o.Plan.HasClientProgram()}
+	if !o.Plan.Demands().HasService { // such a run skips time, and judges only the service
+		watching, stop := context.WithCancel(ctx)
+		defer stop()
+		go watch.run(watching, files.history)
+	}
+	c, err := o.connect(ctx, wants, func(e workload.Event) {
+		watch.observe(e)
+		box.put(e)
+	})
 	if err != nil && errors.Is(err, ctx.Err()) {
 		return nil // stopped while its client program was starting
 	}

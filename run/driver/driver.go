@@ -11,7 +11,7 @@
 //
 // The target is not blamed for an overloaded machine. The driver measures once a second how long
 // each broker waited for a CPU (run/driver/starvation.go), and the checker extends deadlines by
-// that time. A broker that spins or hangs is not starved. A broker on the FUSE disk also waits for
+// that time. A broker that spins or hangs is not starved, and each client measures itself. A broker on the FUSE disk also waits for
 // the process that serves that disk, which is Pestle itself or the holder of the disks. Each of
 // its file operations therefore counts that process's average wait for a CPU.
 //
@@ -178,7 +178,8 @@ type runner struct {
 	stopping map[string]bool               // processes that were sent SIGTERM since their latest start
 	late     lateness
 	starved  map[string]time.Duration // for how long each broker has waited for a CPU
-	graceful []int                    // the system's additional exit codes of a graceful stop
+	cpu      cpuUse
+	graceful []int // the system's additional exit codes of a graceful stop
 
 	machine   *run.Machine
 	fx        run.Effects
@@ -505,6 +506,7 @@ func (l *runner) post(do func()) {
 func (l *runner) observe(e history.Event) {
 	l.machine.Observe(stream.Now(), e)
 	l.inspectIfStuck(e)
+	l.cpu.observe(e)
 	if e.What == history.NoteStarved {
 		l.starved[e.Target] += time.Duration(runnote.Read[runnote.Starved](&e).For)
 	}

@@ -3,10 +3,12 @@ package driver
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"time"
 
 	"pestle/faults/proctree"
 	"pestle/history"
+	"pestle/history/stream"
 	"pestle/internal/appnote"
 	"pestle/internal/runclock"
 	"pestle/internal/runnote"
@@ -15,9 +17,6 @@ import (
 
 const (
 	meterEvery = time.Second // interval at which a broker's CPU wait time is sampled
-	// A broker that waited for less than 1/starvedShare of an interval was not starved: every
-	// machine makes a process wait a little.
-	starvedShare = 4
 
 	// The machine is busy if a broker has waited for a CPU for this long, and for this share of the run.
 	leastStarvation = 10 * time.Second
@@ -66,7 +65,7 @@ func (m *ProcessMeter) readTree(ctx context.Context) (ran, waited time.Duration)
 // watchStarvation records for how long a process was starved of CPU in each interval, until the
 // run ends.
 func (l *runner) watchStarvation(process string) {
-	const shortest = meterEvery - meterEvery/starvedShare // no time is skipped during a reading
+	const shortest = meterEvery * 3 / 4 // no time is skipped during a reading
 	m := ProcessMeter{Host: l.Host, Process: process}
 	for last := runclock.Real(); wait.Sleep(l.ctx, meterEvery); {
 		length := runclock.RealSince(last)
@@ -75,11 +74,18 @@ func (l *runner) watchStarvation(process string) {
 		}
 		ran, waited := m.Read(l.ctx)
 		last += length
-		if starved := starvedFor(length, ran, waited); starved > 0 {
-			l.post(func() {
-				l.check(l.history.note(starvationNote(process, starved)))
-			})
+		starved := proctree.StarvedFor(length, ran, waited)
+		if starved == 0 && isInstance(process) {
+			continue
 		}
+		l.post(func() {
+			if !isInstance(process) {
+				starved = l.cpu.starvedFor(process, stream.Now(), length, ran, waited, runtime.NumCPU())
+			}
+			if starved > 0 {
+				l.check(l.history.note(starvationNote(process, starved)))
+			}
+		})
 	}
 }
 
@@ -90,15 +96,36 @@ func starvationNote(process string, starved time.Duration) history.Event {
 	return runnote.Line[history.Event](runnote.Starved{Broker: process, For: int64(starved)})
 }
 
-// starvedFor returns the part of an interval in which a broker waited for a CPU and had none.
-// ran and waited are summed over its threads, which also wait for each other. The time for
-// which the broker ran therefore never counts: a broker that spins is not starved, however many
-// threads it has, and one that hangs does not wait.
-func starvedFor(interval, ran, waited time.Duration) time.Duration {
-	if starved := min(waited, interval-ran); starvedShare*starved >= interval {
+// cpuUse follows how much of the machine the brokers take, and whether they serve anybody.
+type cpuUse struct {
+	running  map[string]float64 // the number of CPUs that each broker used in its latest interval
+	servedAt int64              // the time of the latest ack or delivery; 0 before the first
+}
+
+func (u *cpuUse) observe(e history.Event) {
+	if e.Ev == history.Ack || e.Ev == history.Consume {
+		u.servedAt = e.T
+	}
+}
+
+// starvedFor returns the part of an interval up to now in which a broker lacked CPU. While the brokers serve
+// nobody, the time that the others take from it does not count, or they could excuse each other by spinning.
+// Their first start is exempt, because it shows whether the machine is too small.
+func (u *cpuUse) starvedFor(broker string, now int64, interval, ran, waited time.Duration, cpus int) time.Duration {
+	if u.running == nil {
+		u.running = map[string]float64{}
+	}
+	u.running[broker] = ran.Seconds() / interval.Seconds()
+	starved := proctree.StarvedFor(interval, ran, waited)
+	if u.servedAt == 0 || now-u.servedAt <= int64(interval) {
 		return starved
 	}
-	return 0
+	for other, used := range u.running {
+		if other != broker {
+			starved -= time.Duration(used / float64(cpus) * float64(interval))
+		}
+	}
+	return proctree.StarvedFor(interval, ran, starved)
 }
 
 // sumStarvation returns how long all brokers have waited for a CPU, and describes the longest wait.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"pestle/faults/proctree"
 	"pestle/internal/runclock"
 )
 
@@ -19,8 +20,30 @@ func TestOnlyTimeWithoutACPUIsStarvation(t *testing.T) {
 		"waits on many threads at once":    {100, 5000, 900},
 	} {
 		const ms = time.Millisecond
-		if got := starvedFor(time.Second, c.ran*ms, c.waited*ms); got != c.want*ms {
+		if got := proctree.StarvedFor(time.Second, c.ran*ms, c.waited*ms); got != c.want*ms {
 			t.Errorf("a broker that %s was starved for %v, want %v", name, got, c.want*ms)
+		}
+	}
+}
+
+func TestBrokersThatSpinAndServeNobodyDoNotExcuseEachOther(t *testing.T) {
+	const ms, now = time.Millisecond, int64(time.Minute)
+	for name, c := range map[string]struct {
+		servedAt  int64
+		ran, want time.Duration // of each of five brokers on two CPUs, which wait for the rest of a second
+	}{
+		"spin":                     {1, 400 * ms, 0},
+		"serve":                    {now - int64(ms), 400 * ms, 600 * ms},
+		"start for the first time": {0, 400 * ms, 600 * ms},
+		"wait for other programs":  {1, 125 * ms, 625 * ms},
+	} {
+		use := cpuUse{servedAt: c.servedAt}
+		var got time.Duration
+		for _, broker := range []string{"broker-1", "broker-2", "broker-3", "broker-4", "broker-5"} {
+			got = use.starvedFor(broker, now, time.Second, c.ran, time.Second-c.ran, 2)
+		}
+		if got != c.want {
+			t.Errorf("brokers that %s were starved for %v, want %v", name, got, c.want)
 		}
 	}
 }
@@ -51,7 +74,7 @@ func TestABrokerIsStarvedWhileItsDiskWaitsForACPU(t *testing.T) {
 	} {
 		m := ProcessMeter{Host: c.host, Process: "broker-1"}
 		ran, waited := m.Read(t.Context())
-		if got := starvedFor(time.Second, ran, waited); got != c.want {
+		if got := proctree.StarvedFor(time.Second, ran, waited); got != c.want {
 			t.Errorf("a broker that %s was starved for %v, want %v", name, got, c.want)
 		}
 	}

@@ -6,7 +6,7 @@ target:
 
 workload:
   producers: {count: 3, rate: 10/s, pending: 8}
-  send: {timeout: 2s, tries: 4, backoff: 100ms}
+  send: {timeout: 2s, backoff: 100ms}
   channels:
     - {name: single, consumers: 1, in_flight: 20}
     - {name: shared, consumers: 2, in_flight: 20}

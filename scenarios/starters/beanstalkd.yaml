@@ -6,7 +6,7 @@ target:
 
 workload:
   producers: {count: 2, rate: 3/s, pending: 8}
-  send: {timeout: 1s, tries: 4, backoff: 50ms}
+  send: {timeout: 1s, backoff: 50ms}
   channels:
     - {name: single, consumers: 1, in_flight: 20}
     - {name: shared, consumers: 2, in_flight: 20}

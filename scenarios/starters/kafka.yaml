@@ -4,7 +4,7 @@ target: {kind: kafka, nodes: 3, settings: {acks: all}}
 
 workload:
   producers: {count: 3, rate: 20/s, pending: 8}
-  send: {timeout: 2s, tries: 8, backoff: 100ms}
+  send: {timeout: 2s, backoff: 100ms}
   channels:
     - {name: single, consumers: 1, in_flight: 20}
     - {name: shared, consumers: 2, in_flight: 20}

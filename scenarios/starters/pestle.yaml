@@ -4,7 +4,7 @@ target: {kind: pestle, nodes: 3}
 
 workload:
   producers: {count: 3, rate: 10/s, pending: 8}
-  send: {timeout: 1s, tries: 4, backoff: 50ms}
+  send: {timeout: 1s, backoff: 50ms}
   channels:
     - {name: single, consumers: 1, in_flight: 20}
     - {name: shared, consumers: 2, in_flight: 20}

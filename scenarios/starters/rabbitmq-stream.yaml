@@ -4,7 +4,7 @@ target: {kind: rabbitmq-stream, nodes: 3}
 
 workload:
   producers: {count: 3, rate: 10/s, pending: 8}
-  send: {timeout: 3s, tries: 8, backoff: 100ms}
+  send: {timeout: 3s, backoff: 100ms}
   channels:
     - {name: single, consumers: 1, in_flight: 20}
     - {name: shared, consumers: 2, in_flight: 20}

@@ -9,7 +9,16 @@ import (
 
 // breaks lists what the latest release's manual shows and no longer works. key names a difference, or
 // several if it ends with *. step is a part of its upgrade step in the changelog. A release empties the list.
-var breaks = []struct{ key, step string }{}
+var breaks = []struct{ key, step string }{
+	{"plan inputs/kill.yaml", formerTries},
+	{"plan inputs/minimal.yaml", formerTries},
+	{"plan scenarios/hunt-full-disks.yaml", formerTries},
+	{"plan scenarios/hunt-lean.yaml", formerTries},
+	{"plan scenarios/hunt-overload.yaml", formerTries},
+	{"plan scenarios/usual.yaml", formerTries},
+}
+
+const formerTries = "Write `tries: 4` for the former default"
 
 func TestStaticEveryBreakHasAnUpgradeStep(t *testing.T) {
 	changelog := string(must(os.ReadFile(filepath.Join(source, "CHANGELOG.md")))(t))

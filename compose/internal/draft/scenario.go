@@ -126,7 +126,7 @@ func (d *Draft) loadAndFaults() string {
 	return fmt.Sprintf(`workload:
   topic: pestle-test
   producers: {count: %d, rate: 6/s, pending: 8}
-  send: {timeout: 2s, tries: 8, backoff: 100ms}
+  send: {timeout: 2s, backoff: 100ms}
   channels:
     - {name: single, consumers: 1, in_flight: 20}
     - {name: shared, consumers: 2, in_flight: 20}

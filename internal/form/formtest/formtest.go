@@ -78,7 +78,7 @@ func Mappings(table form.Table) []Mapping {
 		switch {
 		case k.OrList && k.Shape == form.Map:
 			all = append(all, mapping("`"+k.Path+"`", k.Path), mapping("`"+k.Path+"`: each item", k.Path+"[]"))
-		case k.Shape == form.Map, k.Mapping != "":
+		case k.Shape == form.Map, k.Mapping != "", k.OrMap:
 			all = append(all, mapping("`"+k.Path+"`", k.Path))
 		case k.Shape == form.List, k.OrList:
 			all = append(all, mapping("`"+k.Path+"`: each item", k.Path+"[]"))
@@ -138,6 +138,9 @@ func Briefly(k form.Key) string {
 	case form.Choices:
 		return "list of `" + strings.Join(k.Choices, "`, `") + "`"
 	case form.Duration:
+		if k.OrMap {
+			return "duration, " + k.Bounds() + ", or mapping, see below"
+		}
 		return "duration, " + k.Bounds()
 	case form.Durations, form.Offsets:
 		return "duration or range, " + k.Bounds()

@@ -44,11 +44,15 @@ var (
 // New returns the system for Pestle's broker, configured by t.
 func New(t target.Target) System { return System{nsq.System{Target: t}, new(watermark), new(resized)} }
 
+// leastKeyAge is the time for which the broker promises to remember an idempotency key.
+const leastKeyAge = 30 * time.Second
+
 // Promises implements systems.System.
 func (s System) Promises() systems.Promises {
 	// A broker that does not sync may lose the tail of its log and then reuse positions.
 	durable := s.Target.Durability != "memory"
-	return systems.Promises{Order: checker.OrderPartition, Available: true, AtomicBatches: durable, UniquePositions: durable}
+	keys := checker.Duplication{KeyWindow: int64(leastKeyAge), IgnoresWallClock: true}
+	return systems.Promises{Order: checker.OrderPartition, Available: true, AtomicBatches: durable, UniquePositions: durable, Duplication: keys}
 }
 
 // Command implements systems.System.

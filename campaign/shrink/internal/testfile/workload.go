@@ -16,7 +16,10 @@ func workloadOf(w scenarios.Workload) *node {
 	first := w.Producers[0]
 	rate := func(p scenarios.Producer) int64 { return second / p.Interval }
 	pending := func(p scenarios.Producer) int64 { return int64(p.Pending) }
-	var deferral, consume *node
+	var tries, deferral, consume *node
+	if !w.RetriesUntilRecovered() {
+		tries = number("tries", int64(w.Tries))
+	}
 	if first.DeferPermille > 0 {
 		deferral = mapping("defer", span("share", form.Percents, first.DeferPermille), span("by", form.Durations, first.DeferMin, first.DeferMax))
 	}
@@ -27,7 +30,7 @@ func workloadOf(w scenarios.Workload) *node {
 		text("topic", topic), text("delivery", deliveryOf(w)), consume, text("discovery", w.Discovery), clientOf(w),
 		mapping("producers", number("count", int64(len(w.Producers))), spanOf("rate", form.Rates, w.Producers, rate), spanOf("pending", form.Numbers, w.Producers, pending)),
 		keysOf(w), span("payload", form.Sizes, int64(first.MinSize), int64(first.MaxSize)),
-		mapping("send", duration("timeout", w.Timeout), number("tries", int64(w.Tries)), duration("backoff", w.Backoff)),
+		mapping("send", duration("timeout", w.Timeout), tries, duration("backoff", w.Backoff)),
 		deferral, channelsOf(w.Consumers), duration("msg_timeout", w.MsgTimeout), valuesOf(w.Values),
 		number("topics", int64(len(w.Topics))), text("topics_with", sharedTraits(w.Topics)),
 	).onLines()
