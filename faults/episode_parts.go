@@ -51,6 +51,9 @@ func BeginsWithCut(absence string) bool {
 	return absence == CutOff || absence == CutOffAndKilled || absence == CutOffAndPaused
 }
 
+// FarBehind is the number of acks that a broker must miss before it needs a repair.
+const FarBehind = 32
+
 // The ways in which a stale broker leads after its repair.
 const (
 	Leads     = "leads"      // on request if the system allows that, and otherwise as with IsElected

@@ -10,13 +10,10 @@ import (
 // This file has what the hazards of replication share. Each counts the absences of a broker after which a
 // difference in its replica would have shown: that replica was read, or the broker led and served.
 
-// FarBehind is the number of acks that a broker must miss before it needs a repair.
-const FarBehind = 32
-
 // showsReplacement reports whether an ack shows that others serve in place of a broker that is cut off. Some
 // systems name no leader during a partition. The first acks may answer sends from before it.
 func showsReplacement(run Run, producer string, broker int, earlierAcks int64) bool {
-	return earlierAcks >= FarBehind && !run.Reaches(producer, broker)
+	return earlierAcks >= faults.FarBehind && !run.Reaches(producer, broker)
 }
 
 // needsOfRepair returns the Needs of a hazard whose episode makes a broker stale.
@@ -101,7 +98,7 @@ func (o *absences) update(broker int) {
 		a := o.current[i]
 		a.ended = o.run.Now()
 		o.current = slices.Delete(o.current, i, i+1)
-		if a.acks >= FarBehind {
+		if a.acks >= faults.FarBehind {
 			o.returned = append(o.returned, a)
 		}
 	}

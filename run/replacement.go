@@ -1,7 +1,7 @@
 package run
 
 import (
-	"pestle/hazards"
+	"pestle/faults"
 	"pestle/history"
 )
 
@@ -34,7 +34,7 @@ func (m *Machine) isReplaced(w *wait) bool {
 		return false
 	}
 	m.pollSoon()
-	return m.isHealthy(m.episodes.leader) || m.episodes.healthyAcks.count > w.healthyAcks+hazards.FarBehind
+	return m.isHealthy(m.episodes.leader) || m.episodes.healthyAcks.count > w.healthyAcks+faults.FarBehind
 }
 
 func (m *Machine) isHealthy(broker string) bool {
