@@ -54,7 +54,7 @@ type VerdictFile struct {
 	Omissions []scenarios.Omission `json:"omissions,omitempty"`  // the known triggers that the plan leaves out
 	Subject   *subject.Subject     `json:"subject,omitempty"`    // what was tested
 	Setup     *target.Setup        `json:"setup,omitempty"`      // the settings that were in force on Kafka, NATS, RabbitMQ or Redis, each with its origin
-	Assumes   string               `json:"assumes,omitempty"`    // what the clients did to keep messages safe, such as acks=all; the result holds only for such clients
+	Assumes   string               `json:"assumes,omitempty"`    // the client settings that keep messages safe, such as acks=all; the result holds only for such clients
 	Diagnosis string               `json:"diagnosis,omitempty"`  // how a real broker failed, in one sentence
 	Remedies  []string             `json:"remedies,omitempty"`   // the settings of a Compose project that may explain a loss, each with its remedy
 	KnownBugs []KnownBug           `json:"known_bugs,omitempty"` // the violations that match a known bug

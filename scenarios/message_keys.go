@@ -58,7 +58,7 @@ func (w Workload) validateKeys() error {
 }
 
 // spreadOverPartitions gives the topic of "faults: hazards" several partitions, and its messages keys. It keeps
-// what the scenario or the brokers' owner has decided.
+// any value that the scenario or the brokers' owner has set.
 func (s Scenario) spreadOverPartitions(p *Plan) {
 	w := &p.Workload
 	if !s.hasHazardFaults() || p.Target.ConfiguredByOwner() {

@@ -137,11 +137,11 @@ type Scenario struct {
 	Recovery *Recovery    `json:"recovery,omitempty"` // the longest counted outage of any run; nil if none was measured
 	Latency  *Latency     `json:"latency,omitempty"`  // the highest p99 under faults of any run; nil if none was measured
 
-	Timings []Timing `json:"timings,omitempty"` // what a policy's limits check; missing in the files of release 0.10.0 and earlier
+	Timings []Timing `json:"timings,omitempty"` // the times that a policy can limit; missing in the files of release 0.10.0 and earlier
 
 	Figures *figures.Figures `json:"figures,omitempty"` // what the clients went through in all runs; missing in the files of earlier releases, whose recovery and latency have another meaning
 
-	Assumes []string `json:"assumes,omitempty"` // what the clients did to keep messages safe, such as acks=all; several if seeds draw it
+	Assumes []string `json:"assumes,omitempty"` // the client settings that keep messages safe, such as acks=all; several if seeds draw it
 
 	Hazards reports.Hazards `json:"hazards,omitzero"` // the hazards that apply, added up over the runs that passed or failed; missing in the files of earlier releases
 

@@ -21,7 +21,7 @@ type Evidence struct {
 	Recovery *Recovery        `json:"recovery,omitempty"` // slowest recovery; nil if none was measured
 	Latency  *Latency         `json:"latency,omitempty"`  // highest latency; nil if none was measured
 
-	Timings []Timing     `json:"timings,omitempty"` // what a policy's limits check
+	Timings []Timing     `json:"timings,omitempty"` // the times that a policy can limit
 	Load    figures.Load `json:"load,omitzero"`     // the rate that the producers reached
 
 	FaultsByRole map[string]int64 `json:"faults_by_role,omitempty"` // faults that took effect; see FaultOnRole

@@ -67,7 +67,7 @@ type Record struct {
 
 	Hazards []checker.Hazard `json:"hazards,omitzero"` // the hazards that apply, each tested or not
 
-	Assumes string `json:"assumes,omitempty"` // what the clients did to keep messages safe, such as acks=all
+	Assumes string `json:"assumes,omitempty"` // the client settings that keep messages safe, such as acks=all
 
 	Episodes []scenarios.Episode `json:"episodes,omitempty"` // the episodes whose blow met their state of the queue
 

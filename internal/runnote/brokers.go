@@ -92,7 +92,7 @@ func (Leads) read(f fields) Leads {
 // Received says that another fault has just taken effect, and how far the repair of a broker had come.
 type Received struct {
 	Broker string
-	Bytes  int // what the other brokers had sent to it since its links were limited
+	Bytes  int // the bytes that the other brokers had sent to it since its links were limited
 }
 
 func (n Received) write() fields {

@@ -48,7 +48,7 @@ type Figures struct {
 	Recovery *Outage `json:"recovery,omitempty"` // the one with the longest counted wait, which a policy's recovery limits
 
 	Load    Load     `json:"load,omitzero"`     // the rate that the producers reached; missing unless the scenario sets one
-	Timings []Timing `json:"timings,omitempty"` // what a policy's limits check in each scope; only a single run has them
+	Timings []Timing `json:"timings,omitempty"` // the times that a policy can limit in each scope; only a single run has them
 }
 
 // Latency describes the times from the moment at which some messages were due to their acknowledgement.
