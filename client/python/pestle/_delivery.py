@@ -81,6 +81,8 @@ class Delivery(wire.Message):
         blocks = lease.blocks[-1:] if ended else lease.blocks.copy()
         if blocks[0].may_have_new_task():
             await blocks[0].let_tasks_run()  # A publish that was just passed to create_task() has yet to start.
+        if ended:
+            blocks[0].note_wait()
         for block in blocks:
             failure = None if block.outputs.is_empty else await block.outputs.find_unseen_failure(block.let_tasks_run)
             block.outputs.closed |= ended

@@ -48,6 +48,7 @@ class Handling:
         "delivered",
         "headers",
         "on_return",
+        "on_wait",
         "outer",
         "outputs",
         "task",
@@ -59,6 +60,7 @@ class Handling:
         self.outer: Handling | None = current.get()
         self.delivered = delivered  # the moment at which the application got the message
         self.on_return: list[Callable[[], None]] = []
+        self.on_wait: Callable[[], None] | None = None  # called if the answer waits after the handler has returned
         task = find_task()
         self.task = ref(task) if task else None
         self.thread = threading.get_ident()  # the one that runs the handler
@@ -80,9 +82,10 @@ class Handling:
         """Report whether its answer may have to wait. Most handlers publish nothing, and skip that work."""
         return not self.outputs.is_empty or self.may_have_new_task()
 
-    def waits_only_for_publishes(self) -> bool:
-        """Report whether it has pending publishes, and no known task that still runs the application's code."""
-        return bool(self.outputs.pending) and not self.outputs.publishers
+    def note_wait(self) -> None:
+        """Call on_wait if the answer has to wait for a publish, or for a task that has published."""
+        if self.on_wait and (self.outputs.pending or self.outputs.publishers):
+            self.on_wait()
 
     async def let_tasks_run(self) -> None:
         """Yield until its tasks and callbacks have ended or wait, as for a publish."""

@@ -119,8 +119,7 @@ class Workers:
                 raise
             raised = error
         delivery._leave()
-        if raised is None and delivery._lease.blocks[-1].waits_only_for_publishes():
-            self._make_way()
+        delivery._lease.blocks[-1].on_wait = self._make_way
         interrupted = isinstance(raised, asyncio.CancelledError) and (self._is_cancelled() or delivery.lost)
         if await delivery._settle(raised, interrupted or not is_async) or raised is None or interrupted:
             return

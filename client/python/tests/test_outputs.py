@@ -277,6 +277,26 @@ class OutputTest(ModelTest):
 
         self.check(test)
 
+    def test_a_handler_that_has_published_in_a_task_frees_its_place(self) -> None:
+        async def test(pause: float, api: Api, model: Model, client: Any) -> None:
+            starts: list[float] = []
+
+            async def handle(_: object) -> None:
+                starts.append(api.clock.now)
+                _tasks.add(asyncio.create_task(client.publish("full", "x", timeout=5)))
+                if pause:  # The task starts before the handler returns.
+                    await asyncio.sleep(pause)
+
+            api.consume(client, handle, prefetch=2)
+            await until(lambda: len(starts) > 1)
+            self.assertAlmostEqual(starts[1] - starts[0], pause, delta=0.5)
+            self.assertEqual((client.stats().finished, client.stats().retried), (0, 0))
+            while _tasks:
+                _tasks.pop().cancel()
+
+        for pause in (0, 1):
+            self.check(partial(test, pause), pause, only_asyncio=True)
+
     def test_false_is_a_retry(self) -> None:
         async def returns_false(*_: object) -> bool:
             return False
