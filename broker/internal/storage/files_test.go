@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"pestle/broker/journal"
+	"pestle/broker/state"
 	"pestle/broker/step"
 )
 
@@ -45,5 +46,26 @@ func TestDroppingASmallNextFileIsProgress(t *testing.T) {
 	}
 	if _, fits := w.Put(record); !fits {
 		t.Error("the record does not fit after the next file was dropped")
+	}
+}
+
+func TestFetchedMessagesBehindAHeadDoNotEnlargeTheNextFile(t *testing.T) {
+	const size = 1 << 20
+	nextSizeAfter := func(kind uint8) int64 {
+		w := &Writer{Loop: &step.Loop{}}
+		w.Config.FileSize = size
+		first := journal.Batch{Records: []journal.Record{{Kind: state.RecordIdentity}, {Kind: kind, Payload: make([]byte, size/2)}}}
+		if err := w.Found(1, size, []journal.Batch{first}); err != nil {
+			t.Fatal(err)
+		}
+		return w.nextSize()
+	}
+	for _, kind := range []uint8{state.RecordMessages, state.RecordSnapshot} {
+		if got := nextSizeAfter(kind); got > size+size/sizeSteps {
+			t.Errorf("after a record of kind %d, the next file has %d bytes", kind, got)
+		}
+	}
+	if got := nextSizeAfter(state.RecordCheckpoint); got < 2*size {
+		t.Errorf("after a large checkpoint, the next file has only %d bytes", got)
 	}
 }

@@ -20,6 +20,9 @@ func (w *Writer) Found(file uint64, size int64, batches []journal.Batch) error {
 	w.Files = append(w.Files, &File{Seq: file, Size: size})
 	w.checkpointLen, w.carriedLen = 0, 0
 	for _, r := range batches[0].Records {
+		if r.Kind == state.RecordMessages || r.Kind == state.RecordSnapshot {
+			continue // It shares the batch with the file's head, but the next file will not repeat it.
+		}
 		w.checkpointLen += journal.RecordSize(len(r.Payload))
 		if state.IsEntry(r.Kind) {
 			w.carriedLen += journal.RecordSize(len(r.Payload))
