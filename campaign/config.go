@@ -16,8 +16,8 @@ import (
 )
 
 // moreMemory returns by how many bytes an idle broker's memory may grow between two
-// measurements. The in-memory log and the cache fill up once, and each connection adds a
-// little. A broker that acknowledges from memory may also buffer up to two journal files of
+// measurements. The cache and the in-memory log of each group fill up once, and each connection
+// adds a little. A broker that acknowledges from memory may also buffer up to two journal files of
 // unwritten data.
 func moreMemory(plan scenarios.Plan) int64 {
 	const usual, connections, perTenant = 64 << 20, 96 << 10, 32 << 10
@@ -25,7 +25,8 @@ func moreMemory(plan scenarios.Plan) int64 {
 		return usual
 	}
 	k := plan.Target.Knobs.Widest()
-	more := 3*(k.Cache+k.Log*max(1, k.Groups))/2 + connections + perTenant*int64(plan.Workload.Tenants)
+	groups := 1 + max(1, k.Groups) // the metadata has a log too
+	more := 3*(k.Cache+k.Log*groups)/2 + connections + perTenant*int64(plan.Workload.Tenants)
 	if plan.Target.Durability == "memory" {
 		more += 2 * k.FileSize
 	}

@@ -6,6 +6,7 @@ import (
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
+	"pestle/internal/runnote"
 	"pestle/scenarios"
 )
 
@@ -49,6 +50,28 @@ func TestACrashOverAnEmptyQueueNeedsNoBacklog(t *testing.T) {
 		plan := scenarios.Plan{Target: scenarios.Target{Kind: "pestle"}, Faults: []faults.Fault{kill}, Episodes: episodes}
 		if got := Config(plan, WorldDocker).PlansCrash; got != want {
 			t.Errorf("a kill in episode %d needs a backlog: %t, want %t", episode, got, want)
+		}
+	}
+}
+
+// The log of the metadata may fill up like that of a data group, but no log may outgrow its limit.
+func TestIdleMemoryAllowsForOneLogInEachGroup(t *testing.T) {
+	const log = 1 << 20
+	plan := scenarios.Plan{
+		Target:     scenarios.Target{Kind: "pestle", Knobs: &scenarios.Knobs{Log: log, Groups: 1}},
+		Properties: []string{checker.BoundedMemory},
+	}
+	for growth, wantsFailure := range map[int]bool{2 * log * 5 / 4: false, 4 * log: true} {
+		check := checker.New(Config(plan, WorldSim))
+		for i, bytes := range []int{1, growth} {
+			e := runnote.Line[history.Event](runnote.Memory{Broker: "broker-1", Bytes: bytes})
+			e.Seq, e.T, e.Src = uint64(i+1), int64(i+1), "harness"
+			if err := check.Observe(&e); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if status := check.Verdict().Status; (status == checker.Fail) != wantsFailure {
+			t.Errorf("a growth of %d bytes has the verdict %s", growth, status)
 		}
 	}
 }
