@@ -72,6 +72,7 @@ func declareInvariants() declaration {
 			{Invariants, "overload-throughput", "eda412fc", nil, "overload-throughput"},
 			{Invariants, "frees-space", "27460cb0", nil, "frees-space"},
 			{Invariants, "file-size", "63dbcc7c", nil, "file-size"},
+			{Invariants, "majority-pace", "6a315d13", nil, "majority-pace"},
 		},
 		counters: []Counter{
 			{Invariants, "brokers-measured", "brokers checked for leaked descriptors and disk space", "broker checked for leaked descriptors and disk space"},
@@ -157,6 +158,7 @@ func DescribeInvariant(name string) string {
 		"limits":              "a broker refused a request within its limits, or accepted one beyond them",
 		"log-time":            "a broker's clock for delayed messages differed from the cluster's",
 		"long-waits":          "a long delay, message timeout or heartbeat interval ended early or late",
+		"majority-pace":       "a broker made its clients wait for its own disk, although a majority had stored their messages",
 		"neighbours":          "the brokers broke a delivery or protocol guarantee to a client that runs beside the main workload",
 		"no-idling":           "a broker left work undone, such as a delivery or the replication of a finish (FIN), although nothing blocked it",
 		"no-leaks":            "a broker's counters drifted, or it kept resources of clients or topics that were gone",

@@ -58,6 +58,8 @@ type broker struct {
 	// down, because it was asked to or its disk hangs. It is on the broker's clock, and 0
 	// otherwise.
 	unfitSince int64
+	// applicable holds core.Core.Applicable for each group at the previous sample, or nothing.
+	applicable []uint64
 
 	core       *core.Core
 	raftStream *random.Stream // PRNG for Raft's election timeouts; new at each restart

@@ -371,6 +371,7 @@ func (w *world) compareStates(now int64) {
 	for _, b := range w.brokers {
 		b.checkStepDown(now)
 		b.checkWaits(now)
+		b.checkPace(now)
 		if !b.ready || !b.core.TakesPart() || !b.diskReliable() {
 			continue
 		}

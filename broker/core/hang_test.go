@@ -10,9 +10,8 @@ import (
 	"pestle/broker/step"
 )
 
-// A leader whose disk hangs still replicates entries and counts its followers'
-// acknowledgements, but applies nothing. It gives up its groups and does not lead them
-// again until the disk responds.
+// A leader whose disk hangs gives up its groups, and does not lead them again until the disk
+// has responded for some seconds.
 func TestLeaderWhoseDiskHangs(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "a")
@@ -41,7 +40,7 @@ func TestLeaderWhoseDiskHangs(t *testing.T) {
 		t.Errorf("group 1 is in term %d and was in %d: its leader offers it to the node whose disk hangs", v.Term, term)
 	}
 	hung.hung = false
-	c.pass(6 * second)
+	c.pass(9 * second)
 	if h := hung.core.Stats().Health; h != "OK" || c.leader(1) != lead {
 		t.Errorf("with its disk back node %d says %q, and node %d leads", lead, h, c.leader(1))
 	}

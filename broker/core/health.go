@@ -46,7 +46,7 @@ func (c *Core) health() string {
 
 func (c *Core) hungDisk() string {
 	if hangs := c.consensus.Hangs(); hangs > 0 {
-		return fmt.Sprintf("the disk has been unresponsive for %d ms; publishes are waiting for it", hangs/step.Millisecond)
+		return fmt.Sprintf("the disk has been unresponsive for %d ms", hangs/step.Millisecond)
 	}
 	return ""
 }

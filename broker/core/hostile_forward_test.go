@@ -241,17 +241,20 @@ func TestALostRefusalIsRepeated(t *testing.T) {
 	}
 }
 
-// A leader with the slowest disk may apply entries later than its followers. It still
+// A leader that waits for its next journal file applies entries later than its followers. It still
 // accepts a forwarded publish for a partition that it has not opened yet.
 func TestAForwardIsAheadOfTheLeader(t *testing.T) {
 	c := newCluster(t, 3, step.Config{})
 	c.publish(1, "OK", "first")
 	lead := c.leader(1)
 	from := c.nodes[c.other(lead)]
+	slow := c.nodes[lead]
+	c.publish(lead, "OK", strings.Repeat("x", 40<<10)) // The next file exists now.
+	slow.hung = true
+	slow.dial().Publish("t", make([]byte, 30<<10))
+	c.pass(10 * step.Millisecond)
 	p := from.dial()
 	p.Publish("new", []byte("a"))
-	slow := c.nodes[lead]
-	slow.hung = true
 	c.settle()
 	if len(slow.core.Groups[0].Partitions) != 1 || len(from.core.Groups[0].Partitions) != 2 {
 		t.Fatal("the leader has the partition, or nobody: nothing is tested")

@@ -72,6 +72,10 @@ func (c *Core) View(group uint32) GroupView {
 	return v
 }
 
+// Applicable returns the last entry of a group that is committed and in the node's journal, durable or
+// not. It returns 0 while a snapshot, a membership change or the next journal file may hold the group up.
+func (c *Core) Applicable(group uint32) uint64 { return c.consensus.Applicable(group) }
+
 // Voters returns the voters of a group according to this node. The caller must not modify
 // the slice.
 func (c *Core) Voters(group uint32) []uint64 { return c.consensus.Replicas[group].Log.Conf.Voters }

@@ -31,6 +31,7 @@
 //	steps-down         a leader that cannot reach a majority steps down soon
 //	steady-lead        a leader that can reach a majority stays leader, unless it transfers leadership
 //	catches-up         a follower that can reach the leader catches up
+//	majority-pace      a broker applies a committed entry of a data group without waiting for its own disk
 //	orderly-stop       a broker that shuts down gracefully has persisted every earlier FIN
 //	agreement          an entry is first committed by the leader of its own term
 //	complete-leader    a leader has every committed entry
@@ -56,6 +57,8 @@
 //     proposals.
 //   - catches-up expects a lagging voter to make progress within 5 s if no fault affects it,
 //     its leader or the link between them.
+//   - majority-pace allows 100 ms. It does not apply while a snapshot or a membership change is
+//     pending, or while the group's entries wait for the next journal file.
 //   - orderly-stop applies if the other brokers are up and no other kind of fault is active. A
 //     follower that needs a snapshot is no successor, and finishes are compared only if the
 //     broker still leads the same groups.

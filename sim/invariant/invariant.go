@@ -26,6 +26,7 @@ const (
 	StepsDown       = "steps-down"
 	SteadyLead      = "steady-lead"
 	CatchesUp       = "catches-up"
+	MajorityPace    = "majority-pace"
 	OrderlyStop     = "orderly-stop"
 	Agreement       = "agreement"
 	CompleteLeader  = "complete-leader"

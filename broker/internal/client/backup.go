@@ -176,7 +176,7 @@ func (c *admin) copied(b *runningBackup, f *storage.Fetch, r *step.Request) *ste
 	}
 	items, size, isUnwritten := f.Items[:0], 0, false
 	for _, x := range f.Items {
-		if x.Content == nil && !c.writer.Readable(x.Where) {
+		if f.WasUnwritten(&x) {
 			isUnwritten = true
 			break
 		}

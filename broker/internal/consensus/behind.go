@@ -26,8 +26,11 @@ func (c *Consensus) watchOwnLag() {
 			s.commits.take(s.commits.latest)
 		}
 	}
-	lags := c.lags()
-	if lags {
+	lags, hangs := c.lags(), c.Hangs() > 0
+	if hangs { // A disk that stalls again and again would otherwise get its groups back in between.
+		c.aside.begin(c.Ticks)
+	}
+	if lags || hangs {
 		c.aside.extend(c.Ticks)
 	}
 	c.peers.Behind = lags || c.aside.lasts(c.Ticks)

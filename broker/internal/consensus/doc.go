@@ -46,6 +46,8 @@
 //   - The leader replicates and syncs in parallel. It sends its messages before it starts its own
 //     sync. Like a follower's copy, its own copy counts toward the majority only when it is
 //     durable.
+//   - A node applies a committed entry of a data group without waiting for its own sync
+//     (broker/internal/consensus/ahead.go).
 //   - Group commit needs no timer. A node has at most one sync in progress. All records that
 //     arrive meanwhile, from any group, form the next batch. The leader collects publishes into
 //     one entry during its sync, but for at most 1 ms. Responses that promise durability (append
@@ -78,7 +80,8 @@
 // (600 ms) later than the size of its sync explains. It then transfers each of its groups to the
 // voter with the most complete log, and chooses one that is behind only if there is no other. If
 // that voter does not take over, it tries another. A stopping node also accepts a drained voter,
-// and waits for up to 2 seconds.
+// and waits for up to 2 seconds. A node whose disk was that late also stays aside afterwards, as
+// described below.
 //
 // A lagging node steps aside (broker/internal/consensus/stepaside.go). A leader transfers its
 // group once two conditions have held for 80 ticks (2 s): it is behind in some group, and a

@@ -51,6 +51,7 @@ type Replica struct {
 	appendArrivedAt int64 // Monotonic time at which the oldest unacknowledged entries arrived; 0 if there are none.
 
 	early          []*pb.Message // Appends from the leader that wait for the next journal file, oldest first.
+	ahead          ahead
 	adoption       adoption
 	resignation    resignation
 	relief         relief
@@ -320,7 +321,8 @@ func (c *Consensus) placeOne(p *unplaced, fx *step.Effects, released *bool) (who
 		s.placed = w.Batch
 		p.next++
 	}
-	if c.whenDurable(unsynced{replica: s, batch: s.placed, upTo: s.Log.Last(), responses: p.Responses}, fx) {
+	held := c.runAhead(p)
+	if c.whenDurable(unsynced{replica: s, batch: s.placed, upTo: s.Log.Last(), responses: held}, fx) {
 		*released = true
 	}
 	return true
@@ -448,6 +450,9 @@ func (c *Consensus) Synced(fx *step.Effects) {
 	rest := copy(c.unsynced, c.unsynced[n:])
 	clear(c.unsynced[rest:])
 	c.unsynced = c.unsynced[:rest]
+	for _, s := range c.Replicas {
+		c.reportStored(s)
+	}
 	c.piecesDurable()
 }
 

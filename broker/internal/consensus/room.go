@@ -5,6 +5,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"pestle/broker/internal/replica"
 	"pestle/broker/internal/storage"
 	"pestle/broker/journal"
 	"pestle/broker/state"
@@ -21,7 +22,7 @@ import (
 const needTicks = 20
 
 // maxEarlyAppends is the most appends of one group that wait for the next file.
-const maxEarlyAppends = 128
+const maxEarlyAppends = 2 * replica.MaxInflight
 
 // carried returns the bytes of the entries that the next journal file would repeat. Those that are known to be
 // committed are applied before that file begins.

@@ -13,6 +13,7 @@ type Probe struct {
 	begun   int64  // Monotonic time of the append. The next two fields are monotonic times too.
 	durable int64
 	acked   int64
+	applied bool // The entry was applied before it was durable on this node.
 }
 
 // Follow starts to measure the first publish among newly appended entries, unless a
@@ -34,6 +35,9 @@ func (p *Probe) Synced(now step.Time, upTo uint64, fx *step.Effects) {
 	if p.index != 0 && p.durable == 0 && upTo >= p.index {
 		p.durable = now.Mono
 		fx.Measure(step.SegmentAppend, now.Mono-p.begun)
+		if p.applied {
+			*p = Probe{}
+		}
 	}
 }
 
@@ -41,21 +45,25 @@ func (p *Probe) Synced(now step.Time, upTo uint64, fx *step.Effects) {
 // acknowledgement of the measured entry, the probe records the follower and network
 // latencies. The took argument is the time that the follower spent on the append, in ns.
 func (p *Probe) Answered(now step.Time, m *pb.Message, took int64, fx *step.Effects) {
-	if p.index == 0 || p.acked != 0 || m.GetType() != pb.MsgAppResp || m.GetReject() || m.GetIndex() < p.index {
+	if p.index == 0 || m.GetType() != pb.MsgAppResp || m.GetReject() || m.GetIndex() < p.index {
 		return
+	}
+	if p.acked == 0 {
+		fx.Measure(step.SegmentFollower, took)
+		fx.Measure(step.SegmentNetwork, now.Mono-p.begun-took)
 	}
 	p.acked = now.Mono
-	fx.Measure(step.SegmentFollower, took)
-	fx.Measure(step.SegmentNetwork, now.Mono-p.begun-took)
 }
 
-// Applied ends the measurement once the measured entry is applied.
+// Applied records that the entries up to an index are applied. The measurement ends once its entry is
+// both applied and durable.
 func (p *Probe) Applied(now step.Time, index uint64, fx *step.Effects) {
-	if p.index == 0 || index < p.index {
+	if p.index == 0 || index < p.index || p.applied {
 		return
 	}
+	fx.Measure(step.SegmentCommit, now.Mono-max(p.durable, p.acked))
+	p.applied = true
 	if p.durable != 0 {
-		fx.Measure(step.SegmentCommit, now.Mono-max(p.durable, p.acked))
+		*p = Probe{}
 	}
-	*p = Probe{}
 }

@@ -43,10 +43,13 @@ const (
 
 const (
 	maxMessage     = 1 << 20 // Maximum bytes of entries in one message to a follower, unless a single entry is larger.
-	maxInflight    = 64      // Maximum number of unacknowledged messages per follower.
 	maxUnanswered  = 4 << 20 // Maximum unacknowledged bytes per follower.
 	maxUncommitted = 64 << 20
 )
+
+// MaxInflight is the maximum number of unacknowledged messages per follower. A follower with a slow disk
+// acknowledges late, but its clients need the entries at once.
+const MaxInflight = 1024
 
 // maxApplied is the maximum bytes of committed entries in one Work, unless a single entry is
 // larger. It lets the caller pause after a few thousand small entries.
@@ -98,7 +101,7 @@ func New(cfg Config) (*Group, error) {
 		MaxSizePerMsg:             appendBytes,
 		MaxCommittedSizePerReady:  min(appendBytes, maxApplied),
 		MaxInflightBytes:          uint64(cfg.window()),
-		MaxInflightMsgs:           cmp.Or(cfg.MaxInflight, maxInflight),
+		MaxInflightMsgs:           cmp.Or(cfg.MaxInflight, MaxInflight),
 		CheckQuorum:               true,
 		PreVote:                   true,
 		Logger:                    logger{},

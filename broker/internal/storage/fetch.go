@@ -31,7 +31,12 @@ type Fetch struct {
 	size uint64       // total size of the bodies in Items
 	left int          // number of outstanding reads
 	read []byte       // buffer for the data read from the journal
+
+	durable journal.Position // how far the journal was readable when the reads began
 }
+
+// WasUnwritten reports whether an item lacks its body only because the disk had yet to store it.
+func (f *Fetch) WasUnwritten(x *state.Copy) bool { return x.Content == nil && !x.Where.Before(f.durable) }
 
 // fetchRead is one disk read for a Fetch. It covers the bodies of consecutive items.
 type fetchRead struct {
@@ -133,6 +138,7 @@ func (w *Writer) collect(f *Fetch, from uint64, tried *index.Page, fx *step.Effe
 // readBodies reads the bodies of f.Items that are not in memory. Bodies that are close
 // together in a file share one read.
 func (w *Writer) readBodies(f *Fetch, fx *step.Effects) {
+	f.durable = w.durable
 	for i := 0; i < len(f.Items); i++ {
 		if !w.needsRead(&f.Items[i]) {
 			continue
