@@ -112,13 +112,13 @@ func (a api) metricsOf(ctx context.Context, b Broker, wanted ...string) (map[str
 type usage struct{ cpu, syncTime, syncs float64 }
 
 func (a api) usageOf(ctx context.Context, brokers []Broker) (u usage, err error) {
-	const cpu, sync = "process_cpu_seconds_total", "pestle_journal_sync_seconds"
+	const cpu = "process_cpu_seconds_total"
 	for _, b := range brokers {
-		families, err := a.metricsOf(ctx, b, cpu, sync)
+		families, err := a.metricsOf(ctx, b, cpu, syncMetric)
 		if err != nil {
 			return u, err
 		}
-		syncs := families[sync].GetMetric()[0].GetHistogram()
+		syncs := families[syncMetric].GetMetric()[0].GetHistogram()
 		u.cpu += families[cpu].GetMetric()[0].GetCounter().GetValue()
 		u.syncTime += syncs.GetSampleSum()
 		u.syncs += float64(syncs.GetSampleCount())

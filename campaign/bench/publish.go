@@ -67,6 +67,8 @@ type Round struct {
 	Late   time.Duration `json:"late"` // p99 delay of sends behind schedule; included in the latency
 	Failed int64         `json:"failed"`
 	Why    string        `json:"why,omitempty"`
+
+	LongestSyncs []LongestSync `json:"longest_syncs"` // one for each broker
 }
 
 // publishing holds the state of one call of RunPublish.
@@ -132,7 +134,15 @@ func (p *publishing) round(ctx context.Context, at *Place) error {
 	if err != nil {
 		return err
 	}
+	syncsBefore, err := syncsOf(ctx, p.brokers)
+	if err != nil {
+		return err
+	}
 	sent, err := send(ctx, at.TCP, publishTopic, p.Load)
+	if err != nil {
+		return err
+	}
+	longest, err := p.longestSyncs(ctx, syncsBefore)
 	if err != nil {
 		return err
 	}
@@ -144,7 +154,7 @@ func (p *publishing) round(ctx context.Context, at *Place) error {
 	at.answers.Merge(sent.answers)
 	round := Round{
 		Latency: latencyOf(sent.answers), Failed: sent.failed, Why: sent.why,
-		Late: time.Duration(sent.late.ValueAtPercentile(99)),
+		Late: time.Duration(sent.late.ValueAtPercentile(99)), LongestSyncs: longest,
 	}
 	at.Rounds = append(at.Rounds, round)
 	if still, err := p.api.leads(ctx, p.leader, publishTopic); err != nil || !still {

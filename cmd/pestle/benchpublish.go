@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -30,6 +31,10 @@ the latency of each stage of a publish as measured by the brokers.
 
 Each round also writes and syncs the same messages on the same schedule without
 brokers. If that row has a slow tail too, the machine causes it.
+
+Beside each round is the longest sync of each broker, as the upper bound of its
+bucket in the broker's metrics. A publish waits for a majority, so a stall is the
+disk's if most brokers had a sync that long.
 
 With --tcp and --http it measures an existing cluster instead. It publishes to
 the topic "bench" and does not delete that topic afterwards.`,
@@ -98,7 +103,7 @@ func placeName(at bench.Place) string {
 func printPublish(out io.Writer, r bench.Publish) {
 	printBenchMachine(out, r.Processors, r.Busy)
 	fmt.Fprintf(out, "nodes: %d, rate: %d/s, message size: %d B, connections: %d, round: %v; times are in ms\n\n", r.Nodes, r.Rate, r.Size, r.Connections, r.For)
-	fmt.Fprintf(out, "%-32s %8s %8s %8s %8s %8s %8s\n", "", "p50", "p90", "p99", "p99.9", "max", "sent late")
+	fmt.Fprintf(out, "%-32s %8s %8s %8s %8s %8s %9s  %s\n", "", "p50", "p90", "p99", "p99.9", "max", "sent late", "longest syncs (* leader)")
 	if r.Disk != nil {
 		printLatency(out, "disk only (append + fdatasync)", r.Disk.All, "")
 	}
@@ -107,7 +112,7 @@ func printPublish(out io.Writer, r bench.Publish) {
 	}
 	for _, at := range r.Places {
 		for i, round := range at.Rounds {
-			printLatency(out, fmt.Sprintf("at the %s, round %d", placeName(at), i+1), round.Latency, ms(round.Late))
+			printLatency(out, fmt.Sprintf("at the %s, round %d", placeName(at), i+1), round.Latency, fmt.Sprintf("%9s  %s", ms(round.Late), describeSyncs(round.LongestSyncs)))
 			if round.Failed > 0 {
 				fmt.Fprintf(out, "  publishes not acknowledged: %d (%s)\n", round.Failed, round.Why)
 			}
@@ -128,8 +133,26 @@ func printPublish(out io.Writer, r bench.Publish) {
 	}
 }
 
-func printLatency(out io.Writer, name string, l bench.Latency, late string) {
-	fmt.Fprintf(out, "%-32s %8s %8s %8s %8s %8s %8s\n", name, ms(l.P50), ms(l.P90), ms(l.P99), ms(l.P999), ms(l.Max), late)
+func printLatency(out io.Writer, name string, l bench.Latency, rest string) {
+	fmt.Fprintf(out, "%-32s %8s %8s %8s %8s %8s %s\n", name, ms(l.P50), ms(l.P90), ms(l.P99), ms(l.P999), ms(l.Max), rest)
+}
+
+// describeSyncs returns a bound on each broker's longest sync, in ms.
+func describeSyncs(syncs []bench.LongestSync) string {
+	var cells []string
+	for _, s := range syncs {
+		cell := "none"
+		if s.AtMost > 0 {
+			cell = fmt.Sprintf("≤%g", float64(s.AtMost)/float64(time.Millisecond))
+		} else if s.Above > 0 {
+			cell = fmt.Sprintf(">%d", s.Above.Milliseconds())
+		}
+		if s.Leads {
+			cell += "*"
+		}
+		cells = append(cells, cell)
+	}
+	return strings.Join(cells, " ")
 }
 
 func printSegments(out io.Writer, at bench.Place) {
