@@ -69,3 +69,25 @@ func TestDeliveryThatLeftLateIsAnAttempt(t *testing.T) {
 		t.Errorf("got attempt %d, want the second", got[0].Attempts)
 	}
 }
+
+// The leader fails just after it has relayed a message, and the consumer then requeues that message.
+func TestAttemptCountOutlivesALeaderThatHasNotRecordedIt(t *testing.T) {
+	for _, isRecorded := range []bool{false, true} {
+		c := newRelayRigs(t, step.Config{}, 1)
+		cl := c.client(c.follower, "a", 1)
+		c.nodes[c.third].dial().Publish("t", []byte("m"))
+		c.pass(2 * step.Millisecond)
+		first := cl.deliveries()
+		if len(first) != 1 {
+			t.Fatalf("got %d messages", len(first))
+		}
+		if isRecorded {
+			c.pass(100 * step.Millisecond)
+		}
+		c.kill(c.lead)
+		cl.Requeue(first[0].ID, 0)
+		c.pass(2 * second)
+		c.receive(cl, "m/2")
+		c.wantUnfinished(1)
+	}
+}

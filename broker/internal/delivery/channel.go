@@ -271,13 +271,18 @@ func (t parkTimer) Expire(now step.Time, _ *step.Effects) { t.c.parkSome(now) }
 // deliveredBefore returns how many times a message was delivered before this node became
 // the leader, according to the replicated state.
 func (ch *Channel) deliveredBefore(offset uint64) uint16 {
+	return ch.recordedAttempts(offset, ch.recovered)
+}
+
+// recordedAttempts returns a message's attempt count in the replicated state, given its watermark.
+func (ch *Channel) recordedAttempts(offset, watermark uint64) uint16 {
 	if n, ok := ch.State.Attempts.Get(offset); ok {
 		return n
 	}
 	if ch.State.Due.Has(offset) {
 		return 1
 	}
-	if m, _ := ch.part.Messages.At(offset); offset >= ch.recovered || m.Due != 0 {
+	if m, _ := ch.part.Messages.At(offset); offset >= watermark || m.Due != 0 {
 		return 0 // never delivered: delivering a deferred message would have recorded its due time in State.Due
 	}
 	return 1

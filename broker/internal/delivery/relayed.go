@@ -53,6 +53,13 @@ func (ch *Channel) ClaimOf(offset uint64) Claim {
 	return Claim{Epoch: ch.State.Epoch, Offset: offset, Attempts: ch.Items[offset].Attempts}
 }
 
+// LacksDelivery reports whether the replicated state has yet to record a delivery of an unfinished message.
+func (ch *Channel) LacksDelivery(x Claim) bool {
+	isUnknown := x.Epoch > ch.State.Epoch || x.Offset >= ch.part.End()
+	isUnfinished := x.Epoch == ch.State.Epoch && ch.State.Unfinished(x.Offset)
+	return isUnknown || isUnfinished && ch.recordedAttempts(x.Offset, ch.State.Watermark) < x.Attempts
+}
+
 // Unsent returns the number of messages that are assigned to the consumer but not passed to
 // its Client yet.
 func (cn *Consumer) Unsent() int64 { return int64(len(cn.outbox)) }

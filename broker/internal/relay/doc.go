@@ -32,7 +32,7 @@
 //   - The node that took a FIN fails before the finish is replicated.
 //   - The new leader has already sent the message to another consumer.
 //   - The leader changes within about 20 ms of a REQ, or is already down. The REQ then loses its
-//     delay.
+//     delay, unless the delivery was not replicated either (unrecorded.go).
 //
 // # Order over several connections
 //

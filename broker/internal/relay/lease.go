@@ -147,6 +147,7 @@ func (r *Relay) giveBack(now step.Time, l *lease, x answer) {
 		r.answerDirectly(now, t, x)
 	case t.open:
 		x.send(now, t)
+		r.keepAnswer(t, x)
 	default:
 		t.owed = append(t.owed, x)
 	}

@@ -37,6 +37,8 @@ type link struct {
 
 	taps     map[uint64]*tap // by ID, whether they are served directly or not
 	finished map[delivery.Key]*finishes
+
+	unrecorded []unrecorded // in the order in which they were sent
 }
 
 // finishes holds the offsets that this node's consumers have finished on one channel of one
@@ -61,6 +63,7 @@ func (r *Relay) follow(now step.Time, g *group) {
 	r.Progressed()
 	r.closeLink(g)
 	if g.lead = lead; lead != 0 {
+		r.oweUnrecorded(g, s.Serving)
 		g.session = sessionID{term: s.Serving, life: r.Config.Salt, number: g.session.number + 1}
 		r.reportFinishes(now, g)
 	}
@@ -158,6 +161,7 @@ func (r *Relay) forgetReplicated(g *group) {
 // tickLink does a home's periodic work for one group.
 func (r *Relay) tickLink(g *group, fx *step.Effects) {
 	r.forgetReplicated(g)
+	r.forgetRecorded(g)
 	r.tickStream(g, g.lead, &g.stream)
 	if len(g.stream.out) > 0 {
 		g.idle = 0

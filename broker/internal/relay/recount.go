@@ -74,6 +74,9 @@ func (r *Relay) Leftover() string {
 		if len(g.taps)+len(g.finished) > 0 {
 			return fmt.Sprintf("%d subscriptions and the finishes of %d channels in group %d", len(g.taps), len(g.finished), g.id)
 		}
+		if len(g.unrecorded) > 0 {
+			return fmt.Sprintf("%d answers for the next leader of group %d", len(g.unrecorded), g.id)
+		}
 		for _, x := range g.guests {
 			if len(x.proxies) > 0 {
 				return fmt.Sprintf("%d consumers of node %d in group %d", len(x.proxies), x.node, g.id)

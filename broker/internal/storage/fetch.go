@@ -36,7 +36,9 @@ type Fetch struct {
 }
 
 // WasUnwritten reports whether an item lacks its body only because the disk had yet to store it.
-func (f *Fetch) WasUnwritten(x *state.Copy) bool { return x.Content == nil && !x.Where.Before(f.durable) }
+func (f *Fetch) WasUnwritten(x *state.Copy) bool {
+	return x.Content == nil && !x.Where.Before(f.durable)
+}
 
 // fetchRead is one disk read for a Fetch. It covers the bodies of consecutive items.
 type fetchRead struct {
