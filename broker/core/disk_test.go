@@ -47,7 +47,7 @@ func TestFilesComeAndGo(t *testing.T) {
 func TestFilesAreUsedAgain(t *testing.T) {
 	const stories = 2000
 	for stop := 0; stop < stories; stop += testsize.Choose(7, 1) {
-		r := newRig(t, step.Config{FileSize: 4 << 10})
+		r := newRig(t, step.Config{FileSize: 4 << 10, Thresholds: step.Thresholds{LedgerMaxChanges: 32}}) // No time passes.
 		c, p := r.consumer("t", "ch", 1), r.dial()
 		acked, finished := 0, 0
 		for n, sent := 0, 0; n < stop && r.core.writer.Current().Seq < 9; n++ {

@@ -67,7 +67,7 @@ func TestPoints(t *testing.T) {
 			want: count{step.PointConsumerLost: 1},
 		},
 		"files": {
-			cfg: step.Config{FileSize: 4 << 10},
+			cfg: step.Config{FileSize: 4 << 10, Thresholds: step.Thresholds{LedgerMaxChanges: 32}},
 			story: func(r *rig) {
 				c := r.consumer("t", "ch", 1)
 				p := r.dial()

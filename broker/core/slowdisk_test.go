@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"pestle/broker/index"
+	"pestle/broker/internal/storage"
 	"pestle/broker/step"
 )
 
@@ -108,5 +110,26 @@ func TestDiskThatKeepsStallingGetsNoGroupBack(t *testing.T) {
 	c.pass(10 * second)
 	if c.topicLeader() != slow {
 		t.Error("the node does not get its group back after its disk has recovered")
+	}
+}
+
+// A backup may find a finished message whose body is neither in memory nor on the node's disk yet. It must not
+// take that for damage, also if the disk catches up while the node reads the messages before it.
+func TestBackupWaitsForABodyThatTheDiskHasYetToStore(t *testing.T) {
+	c, lead := newSlowDiskRigs(t)
+	r := c.nodes[lead]
+	c.publish(lead, "OK", "durable")
+	hold := r.core.writer.NewHold()
+	r.hung = true
+	c.publish(lead, "OK", "unwritten")
+	c.drained(lead)
+	at := r.core.Meta.ByName["t"]
+	f := &storage.Fetch{Group: at.Group, Partition: at.Partition, UpTo: index.End, Most: 2, Bytes: 1 << 10, Done: func(*step.Effects) {}}
+	var fx step.Effects
+	r.core.writer.FetchHeld(hold, f, &fx)
+	r.hung = false
+	c.settle()
+	if len(f.Items) != 2 || f.WasUnwritten(&f.Items[0]) || !f.WasUnwritten(&f.Items[1]) {
+		t.Errorf("want only the second of two messages to count as unwritten: %+v", f.Items)
 	}
 }

@@ -11,8 +11,7 @@ import (
 )
 
 // outputWindow is the number of unsent bytes at which a connection stops receiving more
-// messages. It is large enough to keep a fast link busy, and small enough that a stuck
-// client holds few messages.
+// messages, so that a stuck client holds few of them. A fast client's window grows; see window.go.
 const outputWindow = 64 << 10
 
 // maxUnread is the number of unsent bytes at which the broker stops processing a client's
@@ -32,6 +31,7 @@ type Conn struct {
 	delivery.Consumer
 	sub    relay.Subscription
 	Unsent int64 // bytes of output that the network has not accepted yet
+	window window
 
 	flushed int64       // bytes of output that were passed to the driver in total
 	toShare []sharedUse // the shared bodies in the output that was not flushed yet
@@ -104,7 +104,7 @@ func (c *connections) Unparsed(id step.ConnID) (held, announced int64) {
 // serve executes the commands that have arrived on a connection.
 func (c *connections) serve(now step.Time, cn *Conn, fx *step.Effects) {
 	c.touch(cn)
-	for !cn.dead && !c.Config.Guards.AddIf(guard.MaxUnread, cn.Unsent >= int64(cmp.Or(c.Config.Thresholds.MaxUnread, maxUnread))) {
+	for !cn.dead && !c.Config.Guards.AddIf(guard.MaxUnread, cn.Unsent-cn.window.booked >= int64(cmp.Or(c.Config.Thresholds.MaxUnread, maxUnread))) {
 		command, ok := cn.session.Next()
 		if !ok {
 			break
@@ -171,7 +171,7 @@ func (cn *Conn) notInFlight(code nsq.Code, verb string, id nsq.MessageID) {
 // Takes reports whether the connection can accept another message, given the number of
 // bytes that are already queued for it.
 func (cn *Conn) Takes(queued int64) bool {
-	return cn.Open() && !cn.core.Config.Guards.AddIf(guard.OutputWindow, queued+cn.Unsent >= int64(cmp.Or(cn.core.Config.Thresholds.OutputWindow, outputWindow)))
+	return cn.Open() && !cn.core.Config.Guards.AddIf(guard.OutputWindow, queued >= cn.room())
 }
 
 // Message adds a message to the connection's output, unless it is outside the client's sample.
@@ -285,6 +285,7 @@ func (c *connections) Sent(now step.Time, ev step.Event) {
 	}
 	cn.progress = now.Mono
 	cn.releaseSent()
+	c.adjustWindow(now, cn, int64(ev.N))
 	c.relay.Resume(&cn.sub)
 	c.resumed = append(c.resumed, cn)
 }
@@ -304,6 +305,7 @@ func (c *connections) Closed(ev step.Event, fx *step.Effects) {
 		}
 	}
 	cn.releaseAll()
+	c.releaseWindow(cn)
 	if delete(c.Conns, ev.Conn); len(c.Conns) == 0 {
 		c.ops.spare.release(c.Loop)
 	}

@@ -23,7 +23,8 @@ type connections struct {
 	samplers []*Conn               // connections that have skipped messages for FinishSkipped
 	watches  []*watch              // of the connections that watch a topic
 
-	bodies map[bodyKey]*sharedBody // the large messages that the connections have not sent yet
+	bodies  map[bodyKey]*sharedBody // the large messages that the connections have not sent yet
+	windows windows
 
 	finishing *bool    // Clients.Finishing
 	holders   []holder // consumers that may still have messages to finish in the grace period

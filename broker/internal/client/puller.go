@@ -207,6 +207,9 @@ func (p *puller) Open() bool { return !*p.core.finishing }
 // Takes ignores the queued bytes, because each pull limits its own.
 func (p *puller) Takes(int64) bool { return p.Open() }
 
+// ExtraWindow returns 0, because a pull has no window.
+func (p *puller) ExtraWindow() int64 { return 0 }
+
 // Timeout returns the default lease, in ns.
 func (p *puller) Timeout() int64 { return step.Nanos(p.core.Config.Limits.MsgTimeoutMS) }
 

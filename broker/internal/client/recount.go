@@ -10,6 +10,7 @@ import (
 
 // These fields are not totals. Times: Conn.opened, Conn.heard, Conn.progress, Conn.beat, Conn.connected,
 // connections.declinedTLSLogged. Statistics that only grow: Conn.flushed, Conn.published, connections.declinedTLS.
+// Measurements: window.since, window.sent, window.finished, window.fastAt.
 // Used only during a stop: connections.holders. Emptied in every step: connections.samplers,
 // Conn.skipped. Positions: watch.cursors, watch.first.
 
@@ -43,6 +44,9 @@ func (c *Clients) Miscounted() string {
 			return fmt.Sprintf("connection %d counts %d bytes of output that it does not have", id, cn.Framed)
 		}
 	}
+	if wrong := c.miscountedWindows(); wrong != "" {
+		return wrong
+	}
 	for _, name := range slices.Sorted(maps.Keys(c.Works)) {
 		waiting := c.Works[name].waiting
 		for _, channel := range slices.Sorted(maps.Keys(waiting)) {
@@ -50,6 +54,24 @@ func (c *Clients) Miscounted() string {
 				return "a request for topic " + name + " was answered but is still waiting"
 			}
 		}
+	}
+	return ""
+}
+
+func (c *connections) miscountedWindows() string {
+	booked, grown := int64(0), 0
+	for _, id := range slices.Sorted(maps.Keys(c.Conns)) {
+		w := c.Conns[id].window
+		if w.extra > w.booked || w.withheld > 0 && c.Conns[id].Unsent == 0 {
+			return fmt.Sprintf("the window of connection %d has grown by %d bytes, of which %d are booked and %d withheld", id, w.extra, w.booked, w.withheld)
+		}
+		if w.booked > 0 {
+			booked += w.booked
+			grown++
+		}
+	}
+	if all := &c.windows; booked != all.booked || grown != len(all.grown) {
+		return fmt.Sprintf("%d windows have grown by %d bytes, but the counters say %d and %d", grown, booked, len(all.grown), all.booked)
 	}
 	return ""
 }

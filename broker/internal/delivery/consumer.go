@@ -78,6 +78,9 @@ func (cn *Consumer) hasCredit() bool {
 	return cn.InFlight < cn.Allowed(cn.Ready) && !cn.HoldsSuspect() && cn.Client.Takes(cn.queued+cn.Framed)
 }
 
+// Queued returns the bytes of the consumer's messages that wait for a read from the journal.
+func (cn *Consumer) Queued() int64 { return cn.queued }
+
 // addQueued records that the size of the consumer's outbox has changed by n bytes.
 func (cn *Consumer) addQueued(n int64) {
 	if cn.queued += n; cn.Pooled != nil {

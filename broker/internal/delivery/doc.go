@@ -25,7 +25,7 @@
 //     that another node has given back unsent, has not had that attempt;
 //   - the due times of requeued messages, and of deferred publishes that have been delivered once.
 //
-// The leader proposes a ledger entry 20 ms after the first change, or after 32 changes. Each
+// The leader proposes a ledger entry 20 ms after the first change, or after 256 changes. Each
 // channel has at most one uncommitted ledger entry.
 //
 // When a node loses leadership, it discards its delivery state, and the new leader continues from

@@ -16,7 +16,7 @@ import (
 
 const (
 	ledgerDelay      = 20 * step.Millisecond // delay from a channel's first unreplicated delivery, finish or requeue until it is proposed
-	ledgerMaxChanges = 32                    // number of unreplicated changes that are proposed without waiting for ledgerDelay
+	ledgerMaxChanges = 256                   // number of unreplicated changes that are proposed without waiting for ledgerDelay
 
 	// fullDiskDelay saves space while the disk is full. A channel then waits at least this
 	// long before it writes its deliveries, finishes and requeues to the Raft log. If they

@@ -5,9 +5,10 @@ import (
 	"io"
 	"net"
 	"os"
-	"slices"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // Conn is a TCP connection that its reader can lend to a Poller. Closing it, or setting a read
@@ -124,20 +125,44 @@ func (c *Conn) Write(p []byte) (n int, err error) {
 }
 
 // WriteBuffers is like buffers.WriteTo(w), which gathers them into one system call only for the
-// types of package net. It may copy the buffers, so they should be small.
+// types of package net.
 func WriteBuffers(w io.Writer, buffers net.Buffers) (n int64, err error) {
 	c, ok := w.(*Conn)
 	if !ok {
 		return buffers.WriteTo(w)
 	}
 	err = c.sock.use(func(h handle) error {
-		if _, gathers := h.(*net.TCPConn); !gathers && len(buffers) > 1 {
-			buffers = net.Buffers{slices.Concat(buffers...)}
+		if file, ok := h.(*os.File); ok {
+			n = writeGathered(file, &buffers)
 		}
-		n, err = buffers.WriteTo(h)
+		rest, err := buffers.WriteTo(h)
+		n += rest
 		return err
 	})
 	return n, err
+}
+
+// writeGathered writes as much as the socket accepts without blocking, and removes that from buffers. It
+// leaves errors to the write of the rest.
+func writeGathered(socket *os.File, buffers *net.Buffers) (n int64) {
+	raw, err := socket.SyscallConn()
+	if err != nil {
+		return 0
+	}
+	_ = raw.Write(func(fd uintptr) bool {
+		sent, _ := unix.SendmsgBuffers(int(fd), *buffers, nil, nil, 0)
+		n = int64(max(0, sent))
+		return true
+	})
+	for left := int(n); left > 0; {
+		first := &(*buffers)[0]
+		written := min(left, len(*first))
+		*first, left = (*first)[written:], left-written
+		if len(*first) == 0 {
+			*buffers = (*buffers)[1:]
+		}
+	}
+	return n
 }
 
 // Control runs a system call on the socket. The call must not block.

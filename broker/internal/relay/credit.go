@@ -212,7 +212,8 @@ func (r *Relay) park(s *Subscription, free int64) {
 func (r *Relay) tell(t *tap) {
 	s := t.sub
 	now := allowance{ready: r.readyAt(t), messages: t.received + t.lent, bytes: t.told.bytes}
-	if window := int64(max(minTapWindow, min(clientWindow, r.window())/len(s.taps))); now.bytes-t.receivedBytes < window/2 {
+	shared := int64(min(clientWindow, r.window())) + s.client.ExtraWindow()/2
+	if window := max(minTapWindow, shared/int64(len(s.taps))); now.bytes-t.receivedBytes < window/2 {
 		if s.client.Takes(s.own.Framed) {
 			now.bytes = t.receivedBytes + window
 		} else if !t.clogged {

@@ -79,7 +79,8 @@
 // # Sessions
 //
 // A stream has at most 256 KiB unacknowledged, and all groups together 1 MiB, which bounds their
-// memory. A larger message is sent in pieces, and lost segments are resent (stream.go).
+// memory. A stream may have up to four times its share while it delivers that much in a tick. A
+// larger message is sent in pieces, and lost segments are resent (stream.go).
 //
 // An idle home with consumers sends a ping every 8 ticks. The leader closes a session that is
 // silent or acknowledges nothing for 1 s. A home that reaches no leader for 3 s disconnects the
@@ -112,7 +113,8 @@
 // effect at once.
 //
 // A leader also gets an allowance of 256 KiB for each consumer, divided among the partitions. The
-// home renews it only while the connection accepts output.
+// home renews it only while the connection accepts output, and adds half of what the connection's
+// window has grown by.
 //
 // With several partitions, credit moves to where messages wait
 // (broker/internal/delivery/hunger.go):

@@ -226,7 +226,9 @@ func (r *Relay) resumeStalled(g *group) {
 
 // full reports whether the stream has as many bytes as it may send without an
 // acknowledgement, including those that are still being read.
-func (x *guest) full() bool { return len(x.stream.out)+int(x.reading) >= x.relay.window() }
+func (x *guest) full() bool {
+	return len(x.stream.out)+int(x.reading) >= x.stream.grow(x.relay.window())
+}
 
 // proxy stands for a relayed consumer at a partition's leader.
 type proxy struct {

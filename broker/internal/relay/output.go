@@ -7,7 +7,8 @@ import "pestle/broker/internal/guard"
 // subscription only as much credit as messages of its usual size fill two client windows, and
 // none while the connection has no room. If the messages turn out to be larger, it drops those
 // that arrive while three more windows than the connection's own are full, and their leaders take
-// them back. So a connection's output never exceeds 832 KiB plus one message.
+// them back. So a connection's output never exceeds 832 KiB plus one message, and the growth of its
+// window.
 
 // sizeWeight is the inverse of the weight of a message in the average of their sizes.
 const sizeWeight = 8

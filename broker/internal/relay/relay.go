@@ -15,7 +15,8 @@ import (
 )
 
 // peerWindow is the most relayed bytes that may be on their way to one node, over all
-// groups. It bounds the memory of the sessions and of the link's lanes.
+// groups. It bounds the memory of the sessions and of the link's lanes. A fast stream may exceed its share;
+// see maxGrowth.
 const peerWindow = 1 << 20
 
 // Relay holds both ends of a node's sessions.
@@ -195,6 +196,7 @@ func (r *Relay) transmit(g *group, to uint64, kind byte, id sessionID, s *stream
 	if to == r.Config.Node && s.received > s.confirmed {
 		s.confirm = true // a node without peers has no ticks
 	}
+	s.isCopied = to != r.Config.Node
 	for window := r.window(); ; {
 		at, data, ok := s.nextSegment(window)
 		if !ok {
@@ -231,7 +233,7 @@ func (r *Relay) tickStream(g *group, to uint64, s *stream) {
 
 func (r *Relay) send(g *group, to uint64, s segment) {
 	if r.Work++; to == r.Config.Node {
-		r.loopback = append(r.loopback, looped{g, s}) // a stream never overwrites its output
+		r.loopback = append(r.loopback, looped{g, s}) // such a stream never overwrites its output
 		return
 	}
 	r.peers.SendData(to, g.linkStream(), segmentHead+len(s.data), func(dst []byte) []byte {

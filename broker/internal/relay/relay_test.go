@@ -78,19 +78,19 @@ func TestStreamOverALossyLink(t *testing.T) {
 	const window, count = 40 << 10, 200
 	body := func(i int) []byte { return bytes.Repeat([]byte{byte(i)}, 1+i*i*i%60_000) }
 	dice := random.New(1)
-	var sender, receiver stream
-	for i := range count {
-		sender.write(&record{verb: verbMessage, stored: body(i)})
-	}
+	sender, receiver := stream{isCopied: true}, stream{isCopied: true}
 	var underway []piece
-	got := 0
+	written, got := 0, 0
 	for tick := 0; got < count; tick++ {
 		if tick > 20_000 {
 			t.Fatalf("only %d records arrived", got)
 		}
+		for ; written < count && len(sender.out) < 3*window; written++ {
+			sender.write(&record{verb: verbMessage, stored: body(written)})
+		}
 		for at, data, ok := sender.nextSegment(window); ok; at, data, ok = sender.nextSegment(window) {
 			for range dice.Below(3) { // lost, sent once or duplicated
-				underway = append(underway, piece{at, data})
+				underway = append(underway, piece{at, bytes.Clone(data)})
 			}
 		}
 		if sender.sent-sender.acked > window {
@@ -112,5 +112,40 @@ func TestStreamOverALossyLink(t *testing.T) {
 		}
 		sender.tick()
 		receiver.tick()
+	}
+}
+
+func TestWindowOfAStreamFollowsItsPace(t *testing.T) {
+	const window = maxWindow
+	s := stream{isCopied: true}
+	// send returns the bytes that leave without an acknowledgement, and then acknowledges them.
+	send := func() (bytes int) {
+		s.write(&record{verb: verbMessage, stored: make([]byte, 2*maxGrowth*window-len(s.out))})
+		_, data, _ := s.nextSegment(window)
+		s.acknowledge(s.sent)
+		return len(data)
+	}
+	for range 2 * maxGrowth {
+		if n := send(); n != window {
+			t.Fatalf("a new stream sends %d bytes at once", n)
+		}
+	}
+	s.tick()
+	if n := send(); n != maxGrowth*window {
+		t.Errorf("a fast stream sends %d bytes at once", n)
+	}
+	s.tick()
+	s.tick()
+	if n := send(); n != window {
+		t.Errorf("a stream that has paused sends %d bytes at once", n)
+	}
+	for len(s.out) > 0 {
+		s.nextSegment(window)
+		s.acknowledge(s.sent)
+	}
+	s.tick()
+	s.tick()
+	if held := max(cap(s.out), cap(s.buffer)); held > window {
+		t.Errorf("an idle stream holds %d bytes", held)
 	}
 }

@@ -15,6 +15,8 @@ type Client interface {
 	delivery.Client
 	// Open reports whether the client still wants messages.
 	Open() bool
+	// ExtraWindow returns by how many bytes the connection's window has grown, because the client is fast.
+	ExtraWindow() int64
 	// FinishFailed tells the client that its FIN came too late.
 	FinishFailed(id nsq.MessageID)
 }

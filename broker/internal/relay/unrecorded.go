@@ -31,8 +31,8 @@ func (r *Relay) keepAnswer(t *tap, x answer) {
 
 // forgetRecorded drops the answers that no later leader needs.
 func (r *Relay) forgetRecorded(g *group) {
-	r.Work.Add(len(g.unrecorded))
 	g.unrecorded = slices.DeleteFunc(g.unrecorded, func(x unrecorded) bool {
+		r.Work++
 		return r.Ticks-x.tick > rememberTicks || g.taps[x.tap.id] != x.tap || !x.tap.ch.LacksDelivery(x.Claim)
 	})
 }

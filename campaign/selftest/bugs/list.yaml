@@ -675,7 +675,7 @@
   class: durability
   effect: harmless
   does: >-
-    Finishes are persisted after 30 ms or 48 changes, instead of 20 ms or 32.
+    Finishes are persisted after 30 ms or 384 changes, instead of 20 ms or 256.
 
 - name: next-file-made-later
   class: durability
