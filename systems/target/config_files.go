@@ -33,7 +33,7 @@ func ReadConfig(kind, path string) (ConfigFile, error) {
 	if err != nil {
 		return ConfigFile{}, err
 	}
-	config := Config{Path: absolute, Files: copied.Files, Included: copied.Included, Notes: copied.Notes}
+	config := Config{Path: absolute, Files: copied.Files, Included: copied.Included, Notes: copied.Notes, Unseen: copied.Unseen}
 	for _, o := range copied.Overridden {
 		config.Overridden = append(config.Overridden, Override(o))
 	}

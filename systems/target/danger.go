@@ -63,7 +63,7 @@ func isKnownAndNot(value, safe string) bool { return value != "" && value != saf
 
 func kafkaDangers(p Properties, copies int) []Danger {
 	var list dangers
-	unsynced := p.Value("flush.messages") != "1" && p.Value("flush.ms") != "0"
+	unsynced := p.Value("flush.messages") != "1" // only a background task reads flush.ms
 	isReplicated := isKnownAndNot(p.Value("replication.factor"), "1")
 	list.addIf(unsynced && copies > 1 && p.Value("replication.factor") == "1", Danger{
 		"replication.factor", PowerWasLost, "keeps each message on one broker, whose power loss can lose it",

@@ -42,7 +42,7 @@ func rabbitmq() Kind {
 			},
 			{Name: "bindings", About: "whether the binding of a new channel is only confirmed, or also flushed to disk by a further change of the metadata", Choices: []string{"confirmed", "flushed"}, Unlisted: true},
 			declarationsSetting(),
-			{Name: "partition_handling", About: "RabbitMQ's cluster_partition_handling: whether the sides of a partition go on (ignore), the smaller side stops (pause_minority), or the losing side restarts afterwards (autoheal)", Choices: []string{"ignore", "pause_minority", "autoheal"}, AtStart: true, Unlisted: true},
+			{Name: "partition_handling", About: "RabbitMQ's cluster_partition_handling: whether the sides of a partition go on (ignore), the smaller side stops (pause_minority), or the losing side restarts afterwards (autoheal); it has no effect from RabbitMQ 4.3 on", RemovedIn: "4.3", Choices: []string{"ignore", "pause_minority", "autoheal"}, AtStart: true, Unlisted: true},
 			{Name: "queue_version", About: "the storage format of classic queues; the default is version 1 before RabbitMQ 4.0", Choices: []string{"default", "v2"}, Unlisted: true, Since: map[string]string{"v2": "3.10"}},
 			{Name: "queue_mode", About: "whether classic queues keep their messages only on disk (lazy); RabbitMQ ignores the mode from 3.12 on", Choices: []string{"default", "lazy"}, Unlisted: true},
 			{Name: "priority_queues", About: "whether classic queues have a store for each of three priorities; all messages have the lowest", Choices: []string{"no", "yes"}, Unlisted: true},

@@ -22,6 +22,11 @@ func (t Target) isBefore(release string) bool {
 	return len(own) > 0 && slices.Compare(own, versionNumbers(release)) < 0
 }
 
+// isFrom reports whether the target names the given release or a later one. It is false for "".
+func (t Target) isFrom(release string) bool {
+	return release != "" && len(versionNumbers(t.Version)) > 0 && !t.isBefore(release)
+}
+
 // describeRelease returns a clause that says where the target's release comes from.
 func (t Target) describeRelease() string {
 	if t.Image != "" {

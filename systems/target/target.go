@@ -275,6 +275,9 @@ type Setting struct {
 	// scenario does not draw them for an older one.
 	Since map[string]string
 
+	// RemovedIn is the first release that ignores the setting, or "".
+	RemovedIn string
+
 	// NeedsProcess is the value that starts a further process, which has no container, or "".
 	NeedsProcess string
 
@@ -487,6 +490,8 @@ func (t Target) checkSettings(k Kind) (key, why string) {
 			return "target.settings." + s.Name, fmt.Sprintf("is %s, which needs %s %s or later, but %s", t.Settings[s.Name], k.Name, since, t.describeRelease())
 		}
 		switch value, given := t.Settings[s.Name]; {
+		case given && t.isFrom(s.RemovedIn):
+			return "target.settings." + s.Name, fmt.Sprintf("has no effect from %s %s on, but %s; remove it", k.Name, s.RemovedIn, t.describeRelease())
 		case s.AtStart && t.Config != nil:
 			if given {
 				return "target.settings." + s.Name, "cannot be used with target.config; set it in " + t.Config.Name() + " or in target.flags"

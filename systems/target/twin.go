@@ -51,15 +51,19 @@ func (t Target) ChooseTwin(seen Observed, fixed Properties, seed uint64) Twin {
 		}
 	}
 	twin := Twin{Untested: kinds, Unseen: seen.Unseen}
+	if t.Config != nil {
+		twin.Unseen = cmp.Or(twin.Unseen, t.Config.Unseen)
+	}
 	switch {
 	case len(testable) > 0:
 		count := uint64(len(testable))
 		chosen := testable[(seed%count+count-1)%count]
 		twin.TopicKind = kinds[chosen]
 		twin.Untested = slices.Concat(kinds[:chosen], kinds[chosen+1:])
-	case len(seen.Default) > 0:
+	case len(kinds) > 0 || slices.ContainsFunc(seen.Default, func(p Property) bool { return t.Matters(p.Name) }):
 		twin.Properties = seen.Default
-	case len(kinds) == 0:
+	default:
+		twin.Properties = seen.Default
 		twin.Unseen = cmp.Or(twin.Unseen, "the brokers have none, and no setting for new ones")
 	}
 	return twin

@@ -103,6 +103,7 @@ func TestDangersNameWhatLosesMessages(t *testing.T) {
 		{"kafka", "replication.factor=1 min.insync.replicas=1 flush.messages=9", "replication.factor flush.messages"},
 		{"kafka", "replication.factor=3 min.insync.replicas=1 unclean.leader.election.enable=true", "min.insync.replicas unclean.leader.election.enable"},
 		{"kafka", "replication.factor=1 flush.messages=1", ""},
+		{"kafka", "replication.factor=1 flush.messages=9 flush.ms=0", "replication.factor flush.messages"},
 		{"nats", "storage=memory sync_interval=2m0s", "storage sync_interval"},
 		{"nats", "storage=file sync_interval=", ""},
 		{"rabbitmq", "x-queue-type=classic ha-mode=all", "ha-mode"},
@@ -117,5 +118,28 @@ func TestDangersNameWhatLosesMessages(t *testing.T) {
 		if got := strings.Join(names, " "); got != c.want {
 			t.Errorf("%s: got %q", c.has, got)
 		}
+	}
+}
+
+func TestASettingThatTheReleaseIgnoresIsRefused(t *testing.T) {
+	for version, isRefused := range map[string]bool{"": false, "4.2.5": false, "4.3.0": true, "4.4.2": true} {
+		x := Target{Kind: "rabbitmq", Version: version, Settings: map[string]string{"partition_handling": "autoheal"}}.Complete()
+		if _, why := x.checkSettings(rabbitmq()); strings.Contains(why, "no effect") != isRefused {
+			t.Errorf("%q: got %q", version, why)
+		}
+	}
+}
+
+func TestADefaultThatDoesNotDescribeATopicLeavesTheOwnersUnseen(t *testing.T) {
+	twin := owned("nats", nil).ChooseTwin(Observed{Default: properties(FromBroker, "duplicate_window=5s")}, nil, 1)
+	if twin.Unseen == "" || twin.Properties.String() != "duplicate_window=5s" {
+		t.Errorf("got %+v", twin)
+	}
+}
+
+func TestWhatAConfigurationFileDoesNotDecideWasNotSeen(t *testing.T) {
+	x := Target{Kind: "kafka", Config: &Config{Unseen: "another file decides"}}.Complete()
+	if twin := x.ChooseTwin(Observed{Default: properties(FromBroker, "partitions=1")}, nil, 1); twin.Unseen != "another file decides" {
+		t.Errorf("got %+v", twin)
 	}
 }

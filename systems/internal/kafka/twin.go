@@ -25,13 +25,14 @@ var _ systems.Imitator = (*System)(nil)
 
 // Properties of a topic. The first two are no entries of its configuration.
 const (
-	partitionCount = "partitions"
-	replicaCount   = "replication.factor"
-	minInSync      = "min.insync.replicas"
-	flushMessages  = "flush.messages"
-	retentionTime  = "retention.ms"
-	retentionBytes = "retention.bytes"
-	cleanupPolicy  = "cleanup.policy"
+	partitionCount  = "partitions"
+	replicaCount    = "replication.factor"
+	minInSync       = "min.insync.replicas"
+	uncleanElection = "unclean.leader.election.enable"
+	flushMessages   = "flush.messages"
+	retentionTime   = "retention.ms"
+	retentionBytes  = "retention.bytes"
+	cleanupPolicy   = "cleanup.policy"
 )
 
 const offsetCopies = target.OffsetCopies
@@ -44,7 +45,7 @@ var (
 		{partitionCount, "num.partitions"},
 		{replicaCount, "default.replication.factor"},
 		{minInSync, minInSync},
-		{"unclean.leader.election.enable", "unclean.leader.election.enable"},
+		{uncleanElection, uncleanElection},
 		{flushMessages, "log.flush.interval.messages"},
 		{"flush.ms", "log.flush.interval.ms"},
 	}
@@ -75,7 +76,7 @@ func (s *System) Wanted() target.Properties {
 	replicas, _ := strconv.Atoi(s.ByPrecedence(list).Value(replicaCount)) // Kafka refuses what is no number
 	list = append(list, target.Chosen(minInSync, strconv.Itoa(majority(replicas))), s.acks())
 	if !s.ConfiguredByOwner() {
-		list = append(list, target.Chosen(offsetCopies, ""), target.Chosen("unclean.leader.election.enable", ""))
+		list = append(list, target.Chosen(offsetCopies, ""), target.Chosen(uncleanElection, ""))
 	}
 	return s.ByPrecedence(list)
 }
@@ -123,8 +124,13 @@ func (s *System) liftedLimits(defaults target.Properties) (list []kafka.ConfigEn
 }
 
 // ObserveTopics implements systems.Imitator. Names with a leading underscore are internal by convention.
-func (s *System) ObserveTopics(ctx context.Context, n systems.Node, _ string) (seen target.Observed, err error) {
-	defaults, err := s.readDefaults(ctx, n)
+func (s *System) ObserveTopics(ctx context.Context, n systems.Node, topic string) (seen target.Observed, err error) {
+	chosen, err := s.askController(ctx, n, topic+"-probe")
+	if err != nil {
+		return seen, err
+	}
+	own, err := s.readBroker(ctx, n)
+	defaults := own.defaultsWith(chosen)
 	if isWithheld(err) {
 		seen.Unseen = "the account may not read the brokers' defaults"
 	} else if err != nil {
@@ -146,7 +152,7 @@ func (s *System) ObserveTopics(ctx context.Context, n systems.Node, _ string) (s
 	}
 	for _, name := range names {
 		if t, _ := m.topic(name); len(t.Partitions) > 0 {
-			kind := kindWith(propertiesOfTopic(t, configs[name]))
+			kind := kindWith(withElection(propertiesOfTopic(t, configs[name]), chosen))
 			kind.Topics = []string{name}
 			seen.Topics = append(seen.Topics, kind)
 		}
@@ -188,7 +194,13 @@ func (d defaulted) reported(value string) target.Property {
 }
 
 // readDefaults returns what a node would give a new topic, and its own properties.
-func (s *System) readDefaults(ctx context.Context, n systems.Node) (list target.Properties, err error) {
+func (s *System) readDefaults(ctx context.Context, n systems.Node) (target.Properties, error) {
+	own, err := s.readBroker(ctx, n)
+	return own.defaults(), err
+}
+
+// readBroker returns the configuration of a node.
+func (s *System) readBroker(ctx context.Context, n systems.Node) (config, error) {
 	m, err := describe(ctx, s.direct(), n.TCP)
 	if err != nil {
 		return nil, err
@@ -201,7 +213,7 @@ func (s *System) readDefaults(ctx context.Context, n systems.Node) (list target.
 	if err != nil {
 		return nil, err
 	}
-	return configs[id].defaults(), nil
+	return configs[id], nil
 }
 
 // config holds the entries of a topic's or a broker's configuration, by name.
@@ -268,10 +280,11 @@ func (s *System) ReadSettings(ctx context.Context, n systems.Node, topic, _ stri
 	for _, d := range copied {
 		list = append(list, orUnknown(found, d.name, topicErr))
 	}
-	list = append(list, orUnknown(defaults, offsetCopies, brokerErr), s.acks())
+	list = append(list, orUnknown(found.Over(defaults), offsetCopies, brokerErr), s.acks())
 	return list, errors.Join(slices.DeleteFunc([]error{topicErr, brokerErr}, isWithheld)...)
 }
 
+// readTopic returns the properties of a topic, and offsetCopies if the groups have their topic already.
 func (s *System) readTopic(ctx context.Context, n systems.Node, topic string) (target.Properties, error) {
 	m, err := describe(ctx, s.direct(), n.TCP)
 	if err != nil {
@@ -282,7 +295,11 @@ func (s *System) readTopic(ctx context.Context, n systems.Node, topic string) (t
 		return nil, fmt.Errorf("%s does not know the topic", n.Name)
 	}
 	configs, err := s.describeConfigs(ctx, n, kmsg.ConfigResourceTypeTopic, topic)
-	return propertiesOfTopic(t, configs[topic]), err
+	list := propertiesOfTopic(t, configs[topic])
+	if offsets, _ := m.topic("__consumer_offsets"); len(offsets.Partitions) > 0 { // the setting applied only when it was created
+		list = append(list, systems.Reported(offsetCopies, propertiesOfTopic(offsets, nil).Value(replicaCount)))
+	}
+	return list, err
 }
 
 // orUnknown returns a property of a list, or says why the list lacks it.

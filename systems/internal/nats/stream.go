@@ -95,6 +95,7 @@ func (s System) subjectOf(topic string) string { return cmp.Or(s.NamesOf(topic).
 func (s System) plainStream(name string) jetstream.StreamConfig {
 	config := jetstream.StreamConfig{Name: name, Subjects: []string{s.subjectOf(name)}, Replicas: 1}
 	wanted := s.Wanted()
+	config.Duplicates, _ = time.ParseDuration(wanted.Value(idWindow)) // 0 leaves it to the server
 	if wanted.Value(persistMode) == "async" {
 		config.PersistMode = jetstream.AsyncPersistMode
 	}
@@ -119,7 +120,8 @@ func (s System) limits() checker.Retention {
 	return checker.Retention{Age: number("max_age_seconds") * int64(time.Second), Messages: number("max_messages")}
 }
 
-// duplicateWindow is how long a stream remembers a message ID, unless its maximum age is shorter.
+// duplicateWindow is how long a stream remembers a message ID, unless its own window, its server's
+// limit or its maximum age is shorter.
 const duplicateWindow = 2 * time.Minute
 
 // duplication returns the limits of deduplication in the stream to which producers publish. A
@@ -127,7 +129,7 @@ const duplicateWindow = 2 * time.Minute
 func (s System) duplication() checker.Duplication {
 	stream := s.streams("")[0]
 	return checker.Duplication{
-		KeyWindow:       int64(min(duplicateWindow, cmp.Or(stream.MaxAge, duplicateWindow))),
+		KeyWindow:       int64(min(duplicateWindow, cmp.Or(stream.Duplicates, stream.MaxAge, duplicateWindow))),
 		ForgetsConsumed: stream.Retention != jetstream.LimitsPolicy || s.allowsPurges() && !s.sourced(),
 		// A work queue that is a source removes a message before any consumer has it.
 		ForgetsAny: isLimit(stream.MaxMsgs) || stream.Storage == jetstream.MemoryStorage || s.Settings["source"] == "workqueue",

@@ -26,6 +26,7 @@ const (
 	replicaCount = "num_replicas"
 	retention    = "retention"
 	persistMode  = "persist_mode"
+	idWindow     = "duplicate_window" // only if it is shorter than duplicateWindow
 	syncInterval = "sync_interval"
 )
 
@@ -50,13 +51,14 @@ func (s System) Wanted() target.Properties {
 	list = s.ByPrecedence(list)
 	canBeAsync := list.Value(storage) == "file" && list.Value(replicaCount) == "1"
 	canHaveFewerCopies := list.Value(retention) == "limits" && list.Value(replicaCount) != "1"
-	return list.Only(func(p target.Property) bool {
-		return (p.Name != persistMode || canBeAsync) && (p.Name != target.ConsumerCopies || canHaveFewerCopies)
-	})
+	window, _ := time.ParseDuration(list.Value(idWindow)) // 0 without the property
+	isWithinAge := s.limits().Age == 0 || int64(window) <= s.limits().Age
+	excluded := map[string]bool{persistMode: !canBeAsync, target.ConsumerCopies: !canHaveFewerCopies, idWindow: !isWithinAge}
+	return list.Only(func(p target.Property) bool { return !excluded[p.Name] })
 }
 
-// ObserveTopics implements systems.Imitator. A server has no defaults for a new stream.
-func (s System) ObserveTopics(ctx context.Context, n systems.Node, _ string) (seen target.Observed, err error) {
+// ObserveTopics implements systems.Imitator.
+func (s System) ObserveTopics(ctx context.Context, n systems.Node, topic string) (seen target.Observed, err error) {
 	err = withJetStream(ctx, n, func(ctx context.Context, js jetstream.JetStream) error {
 		configs, err := s.listStreams(ctx, js)
 		for _, c := range configs {
@@ -72,7 +74,29 @@ func (s System) ObserveTopics(ctx context.Context, n systems.Node, _ string) (se
 	for i := range min(len(seen.Topics), mostExamined) {
 		examineConsumers(&seen.Topics[i], listConsumers(ctx, n, seen.Topics[i].Topics[0]))
 	}
+	if err == nil && s.ExistingTopic == "" {
+		seen.Default = probeDefaults(ctx, n, topic+"-probe")
+	}
 	return seen, err
+}
+
+// probeDefaults returns a server's only default for a stream: a limit that shortens its window for message
+// IDs. It creates a stream to see that, and deletes it again.
+func probeDefaults(ctx context.Context, n systems.Node, name string) (list target.Properties) {
+	_ = withJetStream(ctx, n, func(ctx context.Context, js jetstream.JetStream) error { // the account's limits may allow no such stream
+		if _, err := js.Stream(ctx, name); !errors.Is(err, jetstream.ErrStreamNotFound) { // it may be the owner's
+			return err
+		}
+		stream, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: name})
+		if err != nil {
+			return err
+		}
+		if window, isShort := propertiesOf(stream.CachedInfo().Config).Find(idWindow); isShort {
+			list = target.Properties{systems.Reported(idWindow, window.Value)}
+		}
+		return js.DeleteStream(ctx, name)
+	})
+	return list
 }
 
 // mostExamined is the number of streams whose consumers are asked for their limits and replicas.
@@ -115,6 +139,9 @@ func propertiesOf(c jetstream.StreamConfig) target.Properties {
 	}
 	if c.PersistMode == jetstream.AsyncPersistMode {
 		list = append(list, ofStream(c.Name, persistMode, "async"))
+	}
+	if c.Duplicates > 0 && c.Duplicates < duplicateWindow {
+		list = append(list, ofStream(c.Name, idWindow, c.Duplicates.String()))
 	}
 	return list
 }

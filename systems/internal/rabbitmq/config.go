@@ -2,6 +2,7 @@ package rabbitmq
 
 import (
 	"path"
+	"strconv"
 	"strings"
 
 	"pestle/systems/target"
@@ -20,6 +21,9 @@ func (s *System) OwnersFiles(dir string) (main string, others map[string]string)
 	file := path.Join(dir, target.DefinitionsName)
 	if text, imports := others[file]; imports {
 		others[file] = strings.Replace(text, "{", "{"+guestDefinitions, 1)
+		if s.Size() > 1 { // a queue gets only the nodes that have joined when it is imported
+			main += "cluster_formation.target_cluster_size_hint = " + strconv.Itoa(s.Size()) + "\n"
+		}
 	}
 	return main, others
 }

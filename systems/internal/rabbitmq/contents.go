@@ -28,24 +28,28 @@ const (
 	headBytes = 96
 )
 
-// contentQuery yields the replicaContent of the node's own replica, given the queue's record.
-//
-// The state of a queue refers to a message by the index of its log entry. The query searches terms by
-// shape, because the records differ between releases. It reads a copy of the log's state, from which
-// it removes the open files of the replica's process. The node interprets the query, so Content leaves the
-// search in each entry to compiled functions, one level of tuples at a time.
-const contentQuery = `{Ra, _} = amqqueue:get_pid(%s),
-	{ok, {{Applied, _}, State}, _} = ra:local_query({Ra, node()}, fun(S) -> S end, 3000),
-	Walk = fun W(Take, T, Found) -> case Take(T) of
+// indexQuery binds Indexes to the log entries of the messages in State, and defines Walk. From RabbitMQ 4.3
+// on, a message may be one packed integer, which no search can recognise, but the queue lists its indexes.
+var indexQuery = `Walk = fun W(Take, T, Found) -> case Take(T) of
 		[X] -> [X | Found];
 		[] when is_tuple(T) -> W(Take, tuple_to_list(T), Found);
 		[] when is_map(T) -> W(Take, maps:values(T), Found);
 		[] when is_list(T), T =/= [] -> W(Take, tl(T), W(Take, hd(T), Found));
 		[] -> Found end end,
-	Tagged = fun(Tag, Term) -> Walk(fun(T) when element(1, T) =:= Tag -> [T]; (_) -> [] end, Term, []) end,
-	Indexes = lists:usort(Walk(fun([I | H]) when is_integer(I), not is_list(H) -> [I];
+	Paired = fun([I | H]) when is_integer(I), not is_list(H) -> [I];
 		([I, J | H]) when is_integer(I), is_integer(J), not is_list(H) -> [I];
-		([I, H | '$disk']) when is_integer(I), is_map(H) -> [I]; (_) -> [] end, State, [])),
+		([I, H | '$disk']) when is_integer(I), is_map(H) -> [I]; (_) -> [] end,
+	Indexes = lists:usort(` + either("rabbit_fifo, live_indexes, 1", "ra_seq:expand(element(2, rabbit_fifo:live_indexes(State)))", "Walk(Paired, State, [])") + `)`
+
+// contentQuery yields the replicaContent of the node's own replica, given the queue's record.
+//
+// The query searches terms by shape, because the records differ between releases. It reads a copy of the
+// log's state, from which it removes the open files of the replica's process. The node interprets the query,
+// so Content leaves the search in each entry to compiled functions, one level of tuples at a time.
+var contentQuery = `{Ra, _} = amqqueue:get_pid(%s),
+	{ok, {{Applied, _}, State}, _} = ra:local_query({Ra, node()}, fun(S) -> S end, 3000),
+	` + indexQuery + `,
+	Tagged = fun(Tag, Term) -> Walk(fun(T) when element(1, T) =:= Tag -> [T]; (_) -> [] end, Term, []) end,
 	Close = fun C(T) when element(1, T) =:= ra_flru -> list_to_tuple([if is_list(X) -> []; true -> X end || X <- tuple_to_list(T)]);
 		C(T) when is_tuple(T) -> list_to_tuple([C(X) || X <- tuple_to_list(T)]); C(T) -> T end,
 	[Log | _] = Tagged(ra_log, sys:get_state(Ra, 3000)),

@@ -26,6 +26,7 @@ func (*System) Housekeeping(string) []systems.Housekeeping {
 	return []systems.Housekeeping{
 		{Claim: checker.ClaimSegmentRolled, Files: "*/quorum/*/*/*.segment", First: "*00000001.segment"},
 		{Claim: checker.ClaimSegmentRolled, Files: "*/msg_stores/vhosts/*/msg_store_persistent/*.rdq", First: "0.rdq"},
+		{Claim: checker.ClaimSegmentRolled, Files: "*/msg_stores/vhosts/*/msg_store_persistent/*.sqs", First: "0.sqs"}, // from 4.4 on
 		{Claim: checker.ClaimSnapshotTaken, Files: "*/quorum/*/*/snapshots/*"},
 	}
 }

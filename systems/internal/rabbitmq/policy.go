@@ -1,6 +1,7 @@
 package rabbitmq
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,7 +9,9 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"pestle/internal/setup"
 	"pestle/systems"
@@ -51,7 +54,10 @@ func (s *System) copyPolicy(ctx context.Context, n systems.Node, topic, channel 
 		return nil
 	}
 	wanted := s.Wanted().Only(func(p target.Property) bool { return isMirroring(p.Name) })
-	if err != nil || q.suits(wanted) {
+	if err != nil {
+		return err
+	}
+	if err := q.checkOperatorPolicy(); err != nil || q.suits(wanted) {
 		return err
 	}
 	err = web.Change(ctx, withAPIUser(n), http.MethodPut, policyFor(s.channelQueues(topic, channel), wanted), "api", "policies", vhostOf(secure.Node(n)), name)
@@ -60,12 +66,33 @@ func (s *System) copyPolicy(ctx context.Context, n systems.Node, topic, channel 
 			"Give the account the tag policymaker, or choose a workload.topic whose queues such a policy covers. RabbitMQ 4 has no mirroring.")
 	}
 	s.policies.Store(name, true)
-	return err
+	if err != nil || q.OperatorPolicy == "" {
+		return err
+	}
+	q, err = findQueue(ctx, n, name) // the former policy may have hidden a limit of the operator's
+	return cmp.Or(err, q.checkOperatorPolicy())
+}
+
+// checkOperatorPolicy returns a setup error if the operator policy lets the queue drop messages in a run. No
+// other policy can lift such a limit.
+func (q queueInfo) checkOperatorPolicy() error {
+	const day = float64(24 * time.Hour / time.Millisecond)
+	for _, key := range limitKeys {
+		text := q.operator.Definition.text(key)
+		limit, err := strconv.ParseFloat(text, 64)
+		outlastsRun := (key == "message-ttl" || key == "expires") && limit >= day
+		if err != nil || limit < 0 || outlastsRun {
+			continue
+		}
+		cause := fmt.Errorf("the operator policy %s gives the queue %s the limit %s=%s, and the messages that it drops would count as lost", q.operator.Name, q.Name, key, text)
+		return setup.Error(setup.Target, cause, "Choose a workload.topic whose queues that policy does not cover, or narrow its pattern for the test.")
+	}
+	return nil
 }
 
 // suits reports whether the queue's policy has the wanted keys for mirroring, and no limit.
 func (q queueInfo) suits(wanted target.Properties) bool {
-	if slices.ContainsFunc(q.limits(), func(p target.Property) bool { return p.Policy }) {
+	if slices.ContainsFunc(q.limits(), func(p target.Property) bool { return p.Policy && p.Source == q.policy.Name }) {
 		return false
 	}
 	has := q.mirroring()

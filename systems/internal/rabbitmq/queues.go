@@ -18,7 +18,7 @@ import (
 // This file reads the properties of queues from the management API.
 
 // limitKeys are the keys of a policy that drop messages or queues. An argument has the prefix "x-".
-var limitKeys = []string{"message-ttl", "expires", "max-age", "max-length", "max-length-bytes", "delivery-limit"}
+var limitKeys = []string{"message-ttl", "expires", "max-age", "max-length", "max-length-bytes", "delivery-limit", "acquired-limit"}
 
 // queueInfo is a queue with the policy that covers it.
 type queueInfo struct {
@@ -28,8 +28,10 @@ type queueInfo struct {
 	Members            []string
 	Arguments          definition
 	Effective          json.RawMessage `json:"effective_policy_definition"` // an empty one may be a list
+	OperatorPolicy     string          `json:"operator_policy"`
 
-	policy policyInfo
+	policy   policyInfo
+	operator policyInfo // only the keys in which it overrules the policy
 }
 
 // definition holds the arguments of a queue, or the keys of a policy.
@@ -91,6 +93,24 @@ func (q *queueInfo) complete(measured queueInfo, policies []policyInfo) {
 	} else if q.Policy != "" && q.Policy == measured.Policy {
 		_ = json.Unmarshal(measured.Effective, &q.policy.Definition) // the caller reports a missing definition
 	}
+	q.operator = q.overruling(measured)
+}
+
+// overruling returns what the operator policy changes in the queue's policy.
+func (q queueInfo) overruling(measured queueInfo) policyInfo {
+	operator := policyInfo{Name: q.OperatorPolicy}
+	if operator.Name == "" {
+		return operator
+	}
+	effective := q.Effective
+	if effective == nil && measured.Policy == q.Policy && measured.OperatorPolicy == q.OperatorPolicy {
+		effective = measured.Effective
+	}
+	_ = json.Unmarshal(effective, &operator.Definition) // an empty one may be a list
+	maps.DeleteFunc(operator.Definition, func(key string, _ json.RawMessage) bool {
+		return operator.Definition.text(key) == q.policy.Definition.text(key)
+	})
+	return operator
 }
 
 func findQueue(ctx context.Context, n systems.Node, name string) (queueInfo, error) {
@@ -107,7 +127,11 @@ func (q queueInfo) own(name, value string) target.Property {
 }
 
 func (q queueInfo) byPolicy(name, key string) target.Property {
-	p := target.Property{Name: name, Value: q.policy.Definition.text(key), Origin: target.FromTopic, Source: q.policy.Name, Policy: true}
+	policy := q.policy
+	if q.operator.Definition[key] != nil {
+		policy = q.operator
+	}
+	p := target.Property{Name: name, Value: policy.Definition.text(key), Origin: target.FromTopic, Source: policy.Name, Policy: true}
 	if key != name {
 		p.Key = key
 	}

@@ -492,7 +492,10 @@ const deliveryLimit = 1_000_000_000
 func (s *System) queueArguments(more amqp091.Table) amqp091.Table {
 	how := s.classicArguments()
 	if s.quorum() {
-		how["x-queue-type"], how["x-quorum-initial-group-size"] = "quorum", s.wantedNumber(groupSize)
+		how[queueType] = "quorum"
+	}
+	if members := s.wantedMembers(); members > 0 {
+		how[groupSize] = members
 	}
 	if s.quorum() && !s.Redeclared {
 		how["x-delivery-limit"] = deliveryLimit

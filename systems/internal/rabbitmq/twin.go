@@ -39,6 +39,9 @@ func (s *System) Wanted() target.Properties {
 		s.BySetting("queues", queueType, strings.Replace(s.Setting("queues"), "mirrored", "classic", 1)),
 		target.Chosen(durable, "true"), target.Chosen(groupSize, strconv.Itoa(s.Copies())), s.deliveryMode(),
 	}
+	if s.Twin != nil { // the broker chooses, unless the twin says how many
+		list = list.Only(func(p target.Property) bool { return p.Name != groupSize })
+	}
 	for _, o := range [][4]string{{"queue_version", "v2", "x-queue-version", "2"}, {"queue_mode", "lazy", "x-queue-mode", "lazy"}, {"priority_queues", "yes", "x-max-priority", "2"}} {
 		if s.Settings[o[0]] == o[1] {
 			list = append(list, s.BySetting(o[0], o[2], o[3]))
@@ -69,9 +72,14 @@ func (s *System) deliveryMode() target.Property {
 	return s.BySetting("messages", "delivery_mode", s.Settings["messages"])
 }
 
-func (s *System) wantedNumber(name string) int {
-	n, _ := strconv.Atoi(s.Wanted().Value(name)) // RabbitMQ refuses 0
-	return n
+// wantedMembers returns the number of members that a quorum queue asks for, or 0 to leave it to the broker.
+func (s *System) wantedMembers() int {
+	p, _ := s.Wanted().Find(groupSize)
+	if p.Origin == target.FromBroker {
+		return 0
+	}
+	members, _ := strconv.Atoi(p.Value) // 0 without the property
+	return members
 }
 
 // ObserveTopics implements systems.Imitator.
@@ -85,14 +93,15 @@ func (s *System) ObserveTopics(ctx context.Context, n systems.Node, topic string
 	if err != nil {
 		return seen, err
 	}
-	usual, policy, err := s.probeDefaults(ctx, n, queueOf(topic, "probe"))
+	probe, err := s.probeDefaults(ctx, n, queueOf(topic, "probe"))
 	if hasCode(err, amqp091.AccessRefused) {
 		seen.Unseen = cmp.Or(seen.Unseen, "the account may not declare a queue that shows the defaults")
 		return seen, nil
 	} else if err != nil {
 		return seen, err
 	}
-	seen.Default = target.Properties{systems.Reported(queueType, usual)}
+	usual, policy := probe.Type, probe.policy
+	seen.Default = probe.defaults()
 	policies, _ := listPolicies(ctx, n) // an account that may not list them still sees the one of the probe
 	if policy.Name == "" || !slices.ContainsFunc(policies, func(p policyInfo) bool { return p.Name == policy.Name }) {
 		policies = append(policies, policy)
@@ -103,6 +112,15 @@ func (s *System) ObserveTopics(ctx context.Context, n systems.Node, topic string
 		}
 	}
 	return seen, nil
+}
+
+// defaults returns what the broker has chosen for a queue that asked for nothing.
+func (q queueInfo) defaults() target.Properties {
+	list := target.Properties{systems.Reported(queueType, q.Type)}
+	if q.Type == "quorum" && len(q.Members) > 0 {
+		list = append(list, systems.Reported(groupSize, strconv.Itoa(len(q.Members))))
+	}
+	return list
 }
 
 // observeQueues describes the queues that outlive their connections. whyNot says why one cannot be tested.
@@ -135,9 +153,9 @@ func whyWithheld(err error) string {
 	return ""
 }
 
-// probeDefaults returns the type and the policy that a queue gets if it asks for nothing. It declares one,
+// probeDefaults returns the type, members and policy of a queue that asks for nothing. It declares one,
 // because only the broker knows its default type and its own dialect of patterns, and deletes it again.
-func (s *System) probeDefaults(ctx context.Context, n systems.Node, name string) (usual string, policy policyInfo, err error) {
+func (s *System) probeDefaults(ctx context.Context, n systems.Node, name string) (probe queueInfo, err error) {
 	declare := func(how amqp091.Table) error {
 		return s.withChannel(ctx, n, func(c *amqp091.Channel) error {
 			_, err := c.QueueDeclare(name, true, false, false, false, how)
@@ -145,7 +163,7 @@ func (s *System) probeDefaults(ctx context.Context, n systems.Node, name string)
 		})
 	}
 	if err := declare(nil); err != nil {
-		return "", policy, err
+		return probe, err
 	}
 	defer func() {
 		err = cmp.Or(err, s.withChannel(ctx, n, func(c *amqp091.Channel) error {
@@ -155,12 +173,12 @@ func (s *System) probeDefaults(ctx context.Context, n systems.Node, name string)
 	}()
 	q, err := findQueue(ctx, n, name)
 	if whyWithheld(err) == "" {
-		return q.Type, q.policy, err
+		return q, err
 	}
 	if err = declare(amqp091.Table{queueType: "quorum"}); hasCode(err, amqp091.PreconditionFailed) {
-		return "classic", policy, nil
+		return queueInfo{Type: "classic"}, nil
 	}
-	return "quorum", policy, err
+	return queueInfo{Type: "quorum"}, err
 }
 
 // ReadSettings implements systems.SettingsReader. A node that confirms a declaration has checked its type

@@ -5,6 +5,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,6 +21,10 @@ const ownersQueues = `[
 	{"name": "other", "type": "classic", "vhost": "other"},
 	{"name": "t.covered", "type": "classic", "durable": true, "policy": "plain"},
 	{"name": "t.limited", "type": "classic", "durable": true, "policy": "HA"},
+	{"name": "t.capped", "type": "classic", "exclusive": true, "policy": "HA", "operator_policy": "cap",
+		"effective_policy_definition": {"ha-mode": "exactly", "ha-params": 2, "message-ttl": 1000, "max-length": 50}},
+	{"name": "t.aged", "type": "classic", "exclusive": true, "policy": "plain", "operator_policy": "week",
+		"effective_policy_definition": {"ha-mode": "exactly", "ha-params": 2, "message-ttl": 604800000}},
 	{"name": "t.bare", "type": "classic", "durable": true}]`
 
 const ownersPolicies = `[
@@ -59,7 +65,7 @@ func TestATwinGetsTheMirroringOfTheOwnersQueueButNotItsLimits(t *testing.T) {
 		t.Errorf("the queue is declared with %s", got)
 	}
 	const policy = `/api/policies/%%2F/t.%s {"apply-to":"queues","definition":{"ha-mode":"exactly","ha-params":2,"overflow":"reject-publish"},"pattern":"^(t\\.%[1]s)$","priority":1000000}`
-	for channel, want := range map[string]string{"covered": "", "limited": fmt.Sprintf(policy, "limited"), "bare": fmt.Sprintf(policy, "bare")} {
+	for channel, want := range map[string]string{"covered": "", "aged": "", "limited": fmt.Sprintf(policy, "limited"), "bare": fmt.Sprintf(policy, "bare")} {
 		*change = ""
 		if err := s.copyPolicy(t.Context(), n, "t", channel); err != nil || *change != want {
 			t.Errorf("%s: got %s, %v", channel, *change, err)
@@ -68,5 +74,53 @@ func TestATwinGetsTheMirroringOfTheOwnersQueueButNotItsLimits(t *testing.T) {
 	refusing, _ := managedNode(t, http.StatusUnauthorized)
 	if err := s.copyPolicy(t.Context(), refusing, "t", "bare"); !strings.Contains(fmt.Sprint(err), "policymaker") {
 		t.Errorf("an account that may set no policy gets %v", err)
+	}
+}
+
+func TestALimitOfAnOperatorPolicyIsListedAndRefusesTheRun(t *testing.T) {
+	n, change := managedNode(t, http.StatusCreated)
+	q, err := findQueue(t.Context(), n, "t.capped")
+	if got := q.limits().String(); err != nil || got != "x-message-ttl=1000, x-max-length=50" {
+		t.Errorf("the limits are %s, %v", got, err)
+	}
+	err = twinOf(nil).copyPolicy(t.Context(), n, "t", "capped")
+	if !strings.Contains(fmt.Sprint(err), "operator policy cap gives the queue t.capped the limit max-length=50") || *change != "" {
+		t.Errorf("got %v after the change %q", err, *change)
+	}
+}
+
+func twinOf(properties target.Properties) *System {
+	owners := target.Target{Kind: "rabbitmq", Nodes: 3, Running: make([]target.Node, 3)}.Complete()
+	owners.Twin = &target.Twin{TopicKind: target.TopicKind{Properties: properties}}
+	return New(owners)
+}
+
+func TestTheBrokerChoosesTheMembersUnlessAnOwnersQueueShowsThem(t *testing.T) {
+	q := queueInfo{Name: "safe", Type: "quorum", Durable: true, Members: []string{"a"}}
+	if s := twinOf(q.defaults()); s.queueArguments(nil)[groupSize] != nil || s.Replicas() != 1 {
+		t.Errorf("a new queue is declared with %v, and has %d replicas", s.queueArguments(nil), s.Replicas())
+	}
+	if how := twinOf(q.properties()).queueArguments(nil); how[groupSize] != 1 {
+		t.Errorf("the twin of a queue is declared with %v", how)
+	}
+}
+
+func TestTheImportOfDefinitionsWaitsForEveryNode(t *testing.T) {
+	config := &target.Config{Path: "/a/rabbitmq.conf", Files: map[string]string{"rabbitmq.conf": "", target.DefinitionsName: "{}"}}
+	main, _ := New(target.Target{Kind: "rabbitmq", Nodes: 3, Config: config}.Complete()).OwnersFiles("/etc")
+	if !strings.Contains(main, "cluster_formation.target_cluster_size_hint = 3\n") {
+		t.Errorf("the file is %q", main)
+	}
+}
+
+func TestBothFormatsOfTheMessageStoreShowARolledSegment(t *testing.T) {
+	for _, name := range []string{"1.rdq", "1.sqs"} {
+		shows := func(h systems.Housekeeping) bool {
+			matches, _ := path.Match(h.Files, "node/msg_stores/vhosts/A/msg_store_persistent/"+name)
+			return matches
+		}
+		if !slices.ContainsFunc(new(System).Housekeeping("t"), shows) {
+			t.Errorf("no pattern matches %s", name)
+		}
 	}
 }

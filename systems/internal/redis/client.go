@@ -48,10 +48,46 @@ func (s System) open(config workload.ClientConfig, report func(workload.Event)) 
 	p := &producer{field: s.NamesOf(config.Topic).Field}
 	links := adapter.NewLinks(report)
 	for _, to := range config.Brokers {
-		patient := newPool(config.Name, secure.Broker(to, s.Auth), sendTimeout)
+		patient := s.clientPool(config.Name, to, sendTimeout)
 		p.servers = append(p.servers, server{patient, links, to, s.acknowledgements()})
 	}
 	return adapter.Implementing(adapter.NewProducer(report, p.publish), target.Batch)
+}
+
+// errWritableReplica takes the place of the refusal that a read-only replica sends.
+const errWritableReplica = redis.Error("READONLY the server is a replica, although it accepts writes")
+
+// clientPool returns the connections of a producer or a consumer. In a cluster, none leads to a replica with
+// "replica-read-only no", which would run the commands for itself alone.
+func (s System) clientPool(name string, to workload.Broker, timeout time.Duration) *pool {
+	p := newPool(name, secure.Broker(to, s.Auth), timeout)
+	if s.Size() == 1 {
+		return p
+	}
+	dial := p.dial
+	p.dial = func(ctx context.Context) (*conn, error) {
+		c, err := dial(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if err := refuseWritableReplica(ctx, c); err != nil {
+			c.close()
+			return nil, err
+		}
+		return c, nil
+	}
+	return p
+}
+
+func refuseWritableReplica(ctx context.Context, c *conn) error {
+	info, err := infoOf(c.do(ctx, "INFO", "replication"))
+	switch {
+	case answered(err): // a proxy may lack the command
+		return nil
+	case info["slave_read_only"] == "0":
+		return errWritableReplica
+	}
+	return err
 }
 
 // producer publishes to the primary, which it finds by trying each server: replicas reject
@@ -155,7 +191,7 @@ func refused(err error) bool {
 // read implements adapter.Read. It reads new entries, and periodically takes over the
 // group's pending entries whose message timeout has expired.
 func (s System) read(ctx context.Context, c *adapter.Consumer, to workload.Broker) error {
-	return server{newPool(c.Name, secure.Broker(to, s.Auth), responseTimeout), c.Links, to, s.acknowledgements()}.read(ctx, c)
+	return server{s.clientPool(c.Name, to, responseTimeout), c.Links, to, s.acknowledgements()}.read(ctx, c)
 }
 
 func (s server) read(ctx context.Context, c *adapter.Consumer) error {

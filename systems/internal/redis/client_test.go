@@ -120,6 +120,18 @@ func TestAClaimLeavesOutAnEntryThatAnotherConsumerHasSinceClaimed(t *testing.T) 
 	}
 }
 
+func TestAWritableReplicaGetsNoMessage(t *testing.T) {
+	for info, want := range map[string]string{"role:master": "stored", "slave_read_only:0": "refused"} {
+		m := startMock(t, map[string]string{"CLIENT": okReply, "INFO": "+" + info + "\r\n", "XADD": storedReply})
+		s := serverAt(t, m.address())
+		s.conns = System{Target: target.Target{Kind: "redis", Nodes: 3}}.clientPool("producer-1", workload.Broker{Address: m.address()}, sendTimeout)
+		if got := publishTo(t.Context(), s, 1); got != want || (m.received("XADD") == nil) != (want == "refused") {
+			t.Errorf("with %s, the outcome is %s after %q", info, got, m.received(""))
+		}
+		s.conns.close()
+	}
+}
+
 func TestAPublishWithoutAServerIsRefused(t *testing.T) {
 	if got := publishTo(t.Context(), serverAt(t, testport.Address(t)), 1); got != "refused" {
 		t.Errorf("the outcome is %s", got)

@@ -49,6 +49,7 @@ type Copy struct {
 	Included   map[string]string // by its name, the path of each further file from the directory of the main one
 	Overridden []Override
 	Notes      []string // sentences about what else differs from the owner's setup
+	Unseen     string   // a clause about what another file decides of the owner's topics, or ""
 
 	Nodes    int    // 1, or 3 if the file belongs to a cluster
 	WhyNodes string // a clause that gives the evidence
@@ -74,6 +75,9 @@ type format struct {
 	signs string // a regular expression for lines that only this system's files have
 	rules []rule
 
+	line  string // a regular expression for the text of any setting; "" if scan decides
+	usual string // a regular expression for keys of which a file without signs has one; "" if line is proof enough
+
 	// scan splits a text that stands in the block with a prefix, such as "jetstream.".
 	scan func(text, prefix string) ([]entry, error)
 	// include returns the line that includes a copied file. It is nil if the format has no includes.
@@ -90,8 +94,8 @@ func Recognize(path string) (kind string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if matches(`(?m)^services:`, text) {
-		return "", fmt.Errorf("%s is a Compose file; run pestle init --compose %[1]s", path)
+	if err := refuseOtherFormat(path, text); err != nil {
+		return "", err
 	}
 	best := 0
 	for _, f := range formats() {
@@ -104,7 +108,7 @@ func Recognize(path string) (kind string, err error) {
 		}
 	}
 	if kind == "" {
-		return "", fmt.Errorf("neither the name nor the content of %s shows whose file it is; name it redis.conf, server.properties, nats-server.conf or rabbitmq.conf", path)
+		return "", fmt.Errorf("neither the name nor the content of %s shows whose file it is; if it is a broker's, name it redis.conf, server.properties, nats-server.conf or rabbitmq.conf", path)
 	}
 	return kind, nil
 }
@@ -129,6 +133,9 @@ func Read(kind, path string) (Copy, error) {
 		return Copy{}, fmt.Errorf("%s is a file of %s, not of %s", path, other, kind)
 	}
 	if err := c.finish(c); err != nil {
+		return Copy{}, err
+	}
+	if err := c.checkSyntax(); err != nil {
 		return Copy{}, err
 	}
 	if len(c.settings) == 0 {

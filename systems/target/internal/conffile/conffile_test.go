@@ -115,6 +115,10 @@ func TestIncludedFilesAreCopiedToo(t *testing.T) {
 			map[string]string{"nats.conf": `jetstream { include "1-a.conf.included" }`, "1-a.conf.included": "\n" + `include "2-b.conf.included"`, "2-b.conf.included": "max_file: 1G"},
 		},
 		{
+			[]string{"rabbitmq.conf", "default_pass = $(<absent)\nssl_options.key = '''\nhunter2\n'''\nheartbeat = $(< beat )\nmotd = '''a\n# b''' # c", "beat", "5\n"},
+			map[string]string{"rabbitmq.conf": "\n\n\n\nheartbeat = $(<1-beat.included)\nmotd = '''a\n# b'''", "1-beat.included": "5"},
+		},
+		{
 			[]string{"rabbitmq.conf", "heartbeat = 5", "conf.d/a.conf", "default_pass = x\nheartbeat = 6"},
 			map[string]string{"rabbitmq.conf": "heartbeat = 5\ninclude 1-a.conf.included", "1-a.conf.included": "\nheartbeat = 6"},
 		},
@@ -148,6 +152,15 @@ func TestDefinitionsKeepTheQueuesAndPoliciesOfOneVirtualHost(t *testing.T) {
 	}
 }
 
+func TestABrokersFileDoesNotDecideWhatItsControllersDo(t *testing.T) {
+	for roles, isUnseen := range map[string]bool{"broker": true, "broker,controller": false} {
+		got, err := read(t, "server.properties", "min.insync.replicas=2\nprocess.roles="+roles)
+		if err != nil || strings.Contains(got.Unseen, "min.insync.replicas") != isUnseen || (got.Notes != nil) != isUnseen {
+			t.Errorf("%s: got %q and %q, %v", roles, got.Unseen, got.Notes, err)
+		}
+	}
+}
+
 func TestARefusalNamesItsCause(t *testing.T) {
 	for want, files := range map[string][]string{
 		"redis.conf:2: include names absent.conf":   {"redis.conf", "\ninclude absent.conf"},
@@ -165,6 +178,15 @@ func TestARefusalNamesItsCause(t *testing.T) {
 		"Erlang terms":                              {"rabbitmq.config", "[{rabbit, []}]."},
 		"does not download":                         {"rabbitmq.conf", "definitions.https.url = https://example.org"},
 		"pestle init --compose":                     {"redis.yaml", "services:\n  redis: {}"},
+		"a.yaml is a Kubernetes resource":           {"a.yaml", "apiVersion: kafka.strimzi.io/v1\nkind: Kafka\nspec:\n  log.flush.interval.messages: 1"},
+		"a.json is a Kubernetes resource":           {"a.json", "{\n  \"apiVersion\": \"v1\",\n  \"kind\": \"ConfigMap\"}"},
+		"values.yaml is YAML, such as Helm":         {"values.yaml", "replicaCount: 3"},
+		"rabbitmq.conf is YAML":                     {"rabbitmq.conf", "replicaCount: 3\npersistence:\n  # off\n  enabled: false\n"},
+		"rabbitmq.conf:1: the line is not in the":   {"rabbitmq.conf", "replicaCount: 3"},
+		"redis.conf:2: the line is not in the":      {"redis.conf", "bind ::1\nrequirepass = hunter2"},
+		"has no setting of kafka":                   {"server.properties", "difficulty=easy\nrcon.password=hunter2"},
+		"has no setting of nats":                    {"nats.env", "NATS_TOKEN=hunter2"},
+		"heartbeat names absent":                    {"rabbitmq.conf", "heartbeat = $(<absent)"},
 		"neither the name nor the content of":       {"notes.txt", "hello"},
 		"load_definitions names /nowhere/defs.json": {"rabbitmq.conf", "load_definitions = /nowhere/defs.json"},
 	} {

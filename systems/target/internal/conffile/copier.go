@@ -39,6 +39,7 @@ type setting struct {
 	entry
 	file    *file
 	dropped bool
+	edited  int // the number of its edit in the file, from 1
 }
 
 // where returns the file and the line of a setting.
@@ -48,10 +49,17 @@ func (s *setting) where() string {
 
 func lineAt(text string, offset int) int { return 1 + strings.Count(text[:offset], "\n") }
 
-func (s *setting) replace(with string) { s.file.edits = append(s.file.edits, edit{s.from, s.to, with}) }
+// replace gives a setting another text in the copy. The last call counts.
+func (s *setting) replace(with string) {
+	if s.edited == 0 {
+		s.file.edits = append(s.file.edits, edit{from: s.from, to: s.to})
+		s.edited = len(s.file.edits)
+	}
+	s.file.edits[s.edited-1].with = with
+}
 
-// add reads a file that stands in the block with a prefix, and the files that it includes.
-func (c *copier) add(path, prefix string) (*file, error) {
+// addText reads a file, and does not look for settings in it.
+func (c *copier) addText(path string) (*file, error) {
 	if len(c.files) == maxFiles {
 		return nil, fmt.Errorf("%s includes more than %d files", c.files[0].path, maxFiles)
 	}
@@ -64,7 +72,19 @@ func (c *copier) add(path, prefix string) (*file, error) {
 		f.name = fmt.Sprintf("%d-%s.included", len(c.files), regexp.MustCompile(`[^\w.-]`).ReplaceAllString(f.name, "_"))
 	}
 	c.files = append(c.files, f)
-	entries, err := c.scan(text, prefix)
+	return f, nil
+}
+
+// add reads a file that stands in the block with a prefix, and the files that it includes.
+func (c *copier) add(path, prefix string) (*file, error) {
+	f, err := c.addText(path)
+	if err != nil {
+		return nil, err
+	}
+	if err := refuseOtherFormat(path, f.text); err != nil {
+		return nil, err
+	}
+	entries, err := c.scan(f.text, prefix)
 	if err != nil {
 		return nil, fmt.Errorf("%s:%w", path, err)
 	}

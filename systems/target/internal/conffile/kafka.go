@@ -12,6 +12,7 @@ func kafka() format {
 	return format{
 		kind: "kafka", names: `\.properties\b|kafka`, scan: scanProperties, finish: finishKafka,
 		signs: `((advertised\.)?listeners|log\.dirs?|(broker|node)\.id|process\.roles|zookeeper\.connect|num\.partitions|min\.insync\.replicas|log\.(retention|flush)\.[\w.]+|[\w.]+\.replication\.factor)[ \t=:]`,
+		usual: `(log|num|default|min|max|offsets|transaction|group|share|replica|socket|auto|unclean|message|compression|delete|broker|controller|controlled|inter|leader|metadata|queued|zookeeper|listener|advertised|sasl)\..*`,
 		rules: []rule{
 			{logins, `(.*\.)?(ssl|sasl)\..*|authorizer\..*|super\.users|allow\.everyone\..*|principal\.builder\.class|delegation\.token\..*|.*(password|secret|credentials?|license)(\..*)?`},
 			{addresses, `(.*\.)?listeners|advertised\..*|listener\..*|.*\.listener\.names?|security\.inter\.broker\.protocol|port|host\.name`},
@@ -81,6 +82,7 @@ func finishKafka(c *copier) error {
 	if c.last(`zookeeper\.connect`) != nil {
 		c.note("The file is for ZooKeeper, but the test runs KRaft controllers in the brokers.")
 	}
+	noteControllersKeys(c)
 	const offsets = `offsets\.topic\.replication\.factor`
 	for _, key := range []string{`default\.replication\.factor`, `min\.insync\.replicas`, offsets, `transaction\.state\.log\.replication\.factor`} {
 		if copies, _ := strconv.Atoi(c.value(key)); copies > 1 { // 0 if the key is absent
@@ -99,4 +101,22 @@ func finishKafka(c *copier) error {
 		c.countNodes(nil)
 	}
 	return nil
+}
+
+// noteControllersKeys names the settings that take effect only because the test's brokers are also controllers.
+func noteControllersKeys(c *copier) {
+	if c.value(`process\.roles`) != "broker" {
+		return
+	}
+	var keys []string
+	for _, key := range []string{"min.insync.replicas", "default.replication.factor", "unclean.leader.election.enable"} {
+		if c.last(regexp.QuoteMeta(key)) != nil {
+			keys = append(keys, key)
+		}
+	}
+	if keys == nil {
+		return
+	}
+	c.Unseen = "your controllers' file, which the test lacks, decides " + strings.Join(keys, " and ")
+	c.note("The file has no controller role, and %s. Check that it has the same values, or test a Compose project.", c.Unseen)
 }

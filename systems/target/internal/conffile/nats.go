@@ -11,6 +11,7 @@ func nats() format {
 		kind: "nats", names: `nats|jetstream`, scan: scanNATS, finish: finishNATS,
 		signs:   `"?(jetstream|server_name|max_payload|store_dir|http_port|monitor_port|leafnodes|system_account)\b|"?(cluster|authorization|accounts)"?[ \t:=]*\{`,
 		include: func(name string) string { return `include "` + name + `"` }, // NATS looks beside the including file
+		usual:   `port|listen|host|net|https?|debug|trace|log\w*|(max|ping|lame_duck|server)_\w+|write_deadline|pid_?file|tls|websocket|mqtt|gateway|operator|resolver|cluster|jetstream|include`,
 		rules: []rule{
 			{addresses, `listen|port|host|net|https?(_port)?|monitor_port|http_base_path|prof_port|client_advertise|server_name|websocket|ws|mqtt|proxies|proxy_protocol|cluster\.(listen|port|host|net|(cluster_)?advertise)`},
 			{paths, `log_?file|pid_?file|ports_file_dir|(remote_)?syslog|(jetstream\.)?store(_?dir)?`},

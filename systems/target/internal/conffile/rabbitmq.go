@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 )
 
@@ -12,6 +13,7 @@ func rabbitMQ() format {
 		kind: "rabbitmq", names: `rabbit|advanced\.config`, scan: scanRabbit, finish: finishRabbit,
 		signs:   `(listeners\.(tcp|ssl)|loopback_users|default_(user|pass|vhost|queue_type)|cluster_(formation|partition_handling)|vm_memory_\w+|disk_free_limit|management|load_definitions|ssl_options|consumer_timeout|quorum_queue)[\w.-]*[ \t]*=|\[?\s*\{\s*rabbit\s*,`,
 		include: func(name string) string { return "include " + name }, // RabbitMQ looks beside the including file
+		line:    `^include[ \t]|^[a-z][^\s=:]*[ \t]*=`,
 		rules: []rule{
 			{logins, `(.*[._])?ssl_(options|cert_login).*|management\.ssl\..*|trust_store\..*|auth_.*|(.*\.)?default_(users?|pass|vhost|permissions|user_tags)(\..*)?|loopback_users.*|(.*\.)?anonymous_login_.*|credential_validator\..*|.*(password|secret|token).*`},
 			{addresses, `(.*\.)?listeners?\..*|(management|prometheus)\.(tcp\..*|path_prefix)|stream\.advertised_.*|proxy_protocol`},
@@ -22,24 +24,59 @@ func rabbitMQ() format {
 	}
 }
 
-func scanRabbit(text, _ string) ([]entry, error) {
-	entries := scanLines(text, func(line string) (key, value string, length int) {
-		if setting, _, _ := strings.Cut(line, "#"); !strings.Contains(setting, "'") { // a quoted value may have that sign
-			line = strings.TrimSpace(setting)
-		}
-		key, value = cutWord(line, "=")
-		return key, strings.TrimSpace(strings.TrimPrefix(value, "=")), len(line)
-	})
-	for _, e := range entries {
-		if strings.IndexAny(e.key, "[%") == 0 {
+var (
+	// rabbitEntry matches a comment, a setting with a quoted value, which may span lines, or a line up to its comment.
+	rabbitEntry = regexp.MustCompile(`#.*|[^\s#=][^\n#=]*=[ \t]*(?:'''(?s:.*?)'''|'[^']*')|[^\s#](?:[^\n#]*[^\s#])?`)
+	// valueInFile matches a value that stands for the text of a file.
+	valueInFile = regexp.MustCompile(`^\$\(<(.+)\)$`)
+)
+
+func scanRabbit(text, _ string) (entries []entry, _ error) {
+	for _, at := range rabbitEntry.FindAllStringIndex(text, -1) {
+		e := entry{from: at[0], to: at[1]}
+		line := text[e.from:e.to]
+		if strings.IndexAny(line, "[%") == 0 {
 			return nil, fmt.Errorf("%d: the file has Erlang terms, which Pestle does not copy; name a rabbitmq.conf with lines of the form key = value, or test a Compose project", lineAt(text, e.from))
 		}
+		if line[0] != '#' {
+			e.key, e.value = cutWord(line, "=")
+			e.value = strings.TrimSpace(strings.TrimPrefix(e.value, "="))
+		}
+		entries = append(entries, e)
 	}
 	return entries, nil
 }
 
+// addValueFiles copies the files from which the remaining settings take their values.
+func addValueFiles(c *copier) error {
+	for _, s := range c.settings {
+		named := valueInFile.FindStringSubmatch(unquote(s.value))
+		if named == nil || s.dropped {
+			continue
+		}
+		s.value = strings.TrimSpace(named[1])
+		found, err := c.locate(s)
+		if err != nil {
+			return err
+		}
+		if len(found) != 1 {
+			return fmt.Errorf("%s: %s must name one file", s.where(), s.key)
+		}
+		f, err := c.addText(found[0])
+		if err != nil {
+			return err
+		}
+		s.value = strings.TrimSpace(f.text)
+		s.replace(s.key + " = $(<" + f.name + ")")
+	}
+	return nil
+}
+
 func finishRabbit(c *copier) error {
 	if err := addRabbitDirectory(c); err != nil {
+		return err
+	}
+	if err := addValueFiles(c); err != nil {
 		return err
 	}
 	const handling = "cluster_partition_handling"

@@ -10,6 +10,7 @@ func redis() format {
 		kind: "redis", names: `redis|valkey|sentinel`, scan: scanRedis, finish: finishRedis,
 		signs:   `(append(only|fsync|filename)|maxmemory[\w-]*|requirepass|daemonize|dbfilename|protected-mode|(replica|slave)of|save|bind|cluster-enabled|sentinel)[ \t]+[^=:\s]`,
 		include: func(name string) string { return `include "` + DirMark + "/" + name + `"` },
+		line:    `^["']?[A-Za-z][\w.-]*["']?[ \t]+([^=\s]|=\S)|^(?i:save)$`,
 		rules: []rule{
 			{addresses, `bind(-source-addr)?|port|tls-port|unixsocket\w*|protected-mode|(replica|slave|cluster)-announce-.*|rdma-.*`},
 			{paths, `dir|pidfile|logfile|syslog-.*|loadmodule|cluster-config-file`},
