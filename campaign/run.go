@@ -144,6 +144,9 @@ func Run(ctx context.Context, plan scenarios.Plan, o Options) (Result, error) {
 	plan = withTwin(plan, how.setup)
 	run.Setup = how.setup
 	locateDangers(plan, run.Setup)
+	if run.Subject != nil {
+		run.Subject.AddGaps(twinGaps(plan)...)
+	}
 	o.secrets = append(how.secrets, secretsOf(settingsFiles)...)
 	run.Client, err = clientProgramOf(o.Dir, err)
 	if run.Client != nil && err == nil && !how.interrupted {

@@ -2,11 +2,11 @@ package campaign
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"pestle/checker"
 	"pestle/compose"
+	"pestle/internal/gap"
 	"pestle/internal/ownerfile"
 	"pestle/run/driver"
 	"pestle/scenarios"
@@ -41,6 +41,16 @@ func adoptTwin(plan scenarios.Plan, o Options, setup *target.Setup, check *check
 	return driver.RecordTwin(o.Dir, setup.Twin)
 }
 
+// twinGaps returns the gap of a plan whose twin may be unlike the owner's topics.
+func twinGaps(plan scenarios.Plan) []gap.Gap {
+	why := plan.Target.WhyTopicsUnknown()
+	if why == "" {
+		return nil
+	}
+	const ways = "let a job of a Compose project create them, let the account read them, or describe them under target.settings"
+	return []gap.Gap{gap.New(gap.Unseen, gap.TopicsUnseen, "your own topics were not seen: "+why).WithSwitch(ways)}
+}
+
 // locateDangers names the owner's file for each setting that can lose messages or stall clients. Only a live run calls it,
 // because the files may change afterwards.
 func locateDangers(plan scenarios.Plan, setup *target.Setup) {
@@ -62,11 +72,11 @@ func locateDangers(plan scenarios.Plan, setup *target.Setup) {
 // ownersFiles returns the files that configure a plan's brokers, the main one first.
 func ownersFiles(plan scenarios.Plan) []ownerfile.File {
 	if c := plan.Target.Config; c != nil {
-		files := []ownerfile.File{{Name: c.Name(), Text: c.Files[c.Name()]}}
-		for _, name := range slices.Sorted(maps.Keys(c.Included)) {
-			files = append(files, ownerfile.File{Name: c.Included[name], Text: c.Files[name]})
+		included := map[string]ownerfile.File{}
+		for name, path := range c.Included {
+			included[name] = ownerfile.File{Name: path, Text: c.Files[name]}
 		}
-		return files
+		return ownerfile.ByPrecedence(ownerfile.File{Name: c.Name(), Text: c.Files[c.Name()]}, included)
 	}
 	if plan.Compose == nil {
 		return nil

@@ -21,7 +21,7 @@ func BrokerFiles(ctx context.Context, plan scenarios.Plan) ([]ownerfile.File, er
 	}
 	for _, c := range p.Containers(ctx) {
 		isBroker := slices.ContainsFunc(plan.Target.Running, func(n target.Node) bool { return n.Service == c.Service })
-		if !isBroker && !c.Job && !p.Services[c.Service].SetsUp() {
+		if !isBroker && !c.Job && !p.SetsUp(p.Services[c.Service]) {
 			continue
 		}
 		for _, f := range c.Files() {

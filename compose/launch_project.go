@@ -130,7 +130,7 @@ func (r *launcher) createProject(ctx context.Context) error {
 		Producer: []string{programPath, InsideCommand},
 		Program:  stack.Mount{Source: o.programVolume().Source, Target: o.programVolume().Target},
 		Run:      stack.Mount{Source: o.runVolume().Source, Target: runPath}, RunPath: r.runMountpoint,
-		Trace: r.traced, ClientPorts: r.copy.ClientPorts(ctx),
+		Trace: r.traced, ClientPorts: r.copy.ClientPorts(ctx), SharedData: r.copy.SharedData(ctx),
 	}
 	r.warnOfPauses()
 	err := r.engine.pullImages(ctx, r.Plan, r.copy, r.Progress)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -227,14 +228,42 @@ func (h *projectHost) startupLines(s *service) string {
 
 func (h *projectHost) startError(s *service, problem string) error {
 	h.blameTracer(s)
-	err := fmt.Errorf("the service %s %s\n  %s says:\n    %s", s.Service, problem, rundir.Log("", s.Process), h.startupLines(s))
+	lines := h.startupLines(s)
+	err := fmt.Errorf("the service %s %s\n  %s says:\n    %s", s.Service, problem, rundir.Log("", s.Process), lines)
 	if c := h.layout.Plan.Target.Config; c != nil {
 		return setup.Error(setup.Target, err, c.Advice())
 	}
 	if h.layout.Plan.Target.Image != "" {
 		return imageError(err)
 	}
-	return setup.Error(setup.Target, err, "The copy starts with empty volumes, and reaches no other network unless compose.allow has network. compose.without leaves a service out.")
+	return setup.Error(setup.Target, err, s.startAdvice(lines))
+}
+
+// The words with which programs report what a copy lacks.
+var (
+	lacksNetwork = regexp.MustCompile(`(?i)resol(ve|ution)|no such host|unknown ?host|ENOTFOUND|EAI_AGAIN|bad address|unreachable|no route to`)
+	lacksData    = regexp.MustCompile(`(?i)no such (file|table)|not found|does(n't| not) exist|ENOENT`)
+)
+
+// startAdvice returns what the project or the lines of its log show of why a service has not started.
+func (s *service) startAdvice(lines string) string {
+	var advice string
+	switch {
+	case s.SharedData != "":
+		return s.SharedData
+	case lacksNetwork.MatchString(lines):
+		advice = "The copy reaches no other network unless compose.allow has network."
+	case lacksData.MatchString(lines):
+		advice = "The copy starts with empty volumes."
+	case s.lastExit.Load() == nil:
+		advice = "It is still running, and may only be slow on a busy machine."
+	default:
+		advice = "Its whole log is in the run directory."
+	}
+	if s.pod.Role == "" {
+		advice += " compose.without leaves a service out."
+	}
+	return advice
 }
 
 // launch starts a service's container once, after a preparation.

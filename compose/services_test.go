@@ -29,3 +29,24 @@ func TestABrokersCrashInAStopIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAdviceForAFailedStartFollowsFromTheEvidence(t *testing.T) {
+	for _, c := range []struct {
+		shared, lines, want string
+		exited              bool
+	}{
+		{"a and b share /store.", "open meta.inf: no such file", "a and b share /store.", true},
+		{"", "open meta.inf: no such file", "The copy starts with empty volumes.", true},
+		{"", "curl: (6) Could not resolve host", "The copy reaches no other network unless compose.allow has network.", true},
+		{"", "loading", "It is still running, and may only be slow on a busy machine.", false},
+		{"", "Error: bad cookie", "Its whole log is in the run directory.", true},
+	} {
+		s := newService(stack.Unit{SharedData: c.shared}, &pod{Process: scenarios.Process{Role: faults.Broker}})
+		if c.exited {
+			s.lastExit.Store(new(exitOf(1, false)))
+		}
+		if got := s.startAdvice(c.lines); got != c.want {
+			t.Errorf("%q: got %q", c.lines, got)
+		}
+	}
+}

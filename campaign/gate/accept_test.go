@@ -7,6 +7,7 @@ import (
 
 	"pestle/campaign/result"
 	"pestle/checker"
+	"pestle/internal/gap"
 	"pestle/reports"
 	"pestle/reports/subject"
 	"pestle/services/check"
@@ -70,5 +71,14 @@ func TestSeedsCloseTheGapOfTheBudgetTogether(t *testing.T) {
 		if gaps := c.Scenarios[0].Subject.Gaps; len(gaps) != wantGaps {
 			t.Errorf("after the faults a b and %s, the gaps are %v", second, gaps)
 		}
+	}
+}
+
+func TestUnseenTopicsBlockTheGateUntilTheyAreAccepted(t *testing.T) {
+	unseen := func(_ *subject.Subject, r []result.Record) {
+		r[0].Gaps = []subject.Gap{gap.New(gap.Unseen, gap.TopicsUnseen, "your own topics were not seen")}
+	}
+	for keys, code := range map[string]int{"seeds: 1": 3, "seeds: 1, accept: [topics-unseen]": 0} {
+		expect(t, keys, decided(t, natsPolicy(keys), today, natsCampaign(1, unseen)), code, "Your own topics were not seen")
 	}
 }

@@ -15,6 +15,7 @@ const (
 	ruleSubject      = "subject"
 	ruleScenario     = "scenario"
 	ruleReplaced     = "replaced-fault"
+	ruleTopics       = "topics"
 	ruleStandard     = "standard-faults"
 	rulePromise      = "promise"
 	ruleWarning      = "warning"
@@ -46,6 +47,7 @@ func Rules() []Rule {
 		{ruleSubject, "The campaigns must have tested one subject, with the label and the version that the policy requires, and neither it nor the plans of their scenarios may have changed since."},
 		{ruleScenario, "Each scenario of the campaigns, and each that the policy lists, must have a recent run."},
 		{ruleReplaced, "A fault may be replaced by a weaker one only if the policy accepts that."},
+		{ruleTopics, "The owner's topics must have been seen or described, unless the policy accepts the gap."},
 		{ruleSeeds, "Each configuration of a system must have enough conclusive runs within max_age_days. A repeated deterministic run, or a copy of a run, counts once."},
 		{ruleInconclusive, "The share of inconclusive runs of a scenario must not exceed max_inconclusive."},
 		{ruleProperty, "A required property must have a conclusive result in enough runs, and no violation that the policy does not allow."},

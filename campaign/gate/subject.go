@@ -189,8 +189,8 @@ func (g *evaluator) checkDrift(t Target, s part) {
 	}
 }
 
-// checkGaps reports each fault that a weaker one replaced, the standard faults that no seed has
-// tried, and each promise without evidence.
+// checkGaps reports unseen topics, each fault that a weaker one replaced, the standard faults that no
+// seed has tried, and each promise without evidence.
 func (g *evaluator) checkGaps(t Target, of []part) {
 	var all subject.Subject
 	for _, s := range of {
@@ -200,7 +200,9 @@ func (g *evaluator) checkGaps(t Target, of []part) {
 		if one.Name == report.StandardBudget {
 			one.Switch = moreSeeds(of, totalRuns(of).Done)
 		}
-		if one.Level() == gap.BlocksGate {
+		if one.Name == gap.TopicsUnseen {
+			g.blockUnlessAccepted(t, one.Name, ruleTopics, t.Kind+" topics", one.Switch, one.Sentence())
+		} else if one.Level() == gap.BlocksGate {
 			g.blockUnlessAccepted(t, one.Name, ruleReplaced, t.Kind+" without "+one.Name, one.Switch, one.Sentence())
 		}
 		isUntried := one.Name == report.StandardBudget || slices.Contains(services.SkippedParts(), one.Name)

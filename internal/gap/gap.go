@@ -39,6 +39,7 @@ const (
 
 	Replaced  Cause = "replaced"   // a weaker fault ran in its place
 	BelowRate Cause = "below-rate" // the producers did not reach the scenario's rate
+	Unseen    Cause = "unseen"     // the run could not see what it should have imitated
 
 	Unavailable   Cause = "unavailable"    // the run could not carry out a part of its plan
 	NotReached    Cause = "not-reached"    // the broker did not reach the point of a sweep's trial
@@ -51,13 +52,16 @@ const (
 // Severity returns the severity of the gaps that have this cause.
 func (c Cause) Severity() Severity {
 	switch c {
-	case Replaced, BelowRate:
+	case Replaced, BelowRate, Unseen:
 		return BlocksGate
 	case Unavailable, NotReached, NoEffect, CommandFailed, NoBacklog, Unproven:
 		return Inconclusive
 	}
 	return Note
 }
+
+// TopicsUnseen is the name of the gap of a run that neither saw the owner's topics, nor was told what they are like.
+const TopicsUnseen = "topics-unseen"
 
 // Gap is something that was not tested, or that a plan is unlikely to test.
 type Gap struct {

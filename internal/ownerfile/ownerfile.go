@@ -6,6 +6,7 @@
 package ownerfile
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -38,6 +39,27 @@ func NameOf(dir, path string) string {
 	return path
 }
 
+// ByPrecedence cuts a file at its includes, and returns all parts in the reverse of the order in which a broker
+// reads them. Every line keeps its number. included has each further file under the name that a line gives it.
+func ByPrecedence(main File, included map[string]File) []File {
+	var parts []File
+	var part strings.Builder
+	for i, line := range strings.Split(main.Text, "\n") {
+		part.WriteString(line + "\n")
+		for _, name := range slices.Sorted(maps.Keys(included)) {
+			if !strings.Contains(line, name) {
+				continue
+			}
+			others := maps.Clone(included)
+			delete(others, name)
+			parts = slices.Concat(ByPrecedence(included[name], others), []File{{main.Name, part.String()}}, parts)
+			part.Reset()
+			part.WriteString(strings.Repeat("\n", i+1))
+		}
+	}
+	return append([]File{{main.Name, part.String()}}, parts...)
+}
+
 // Locate returns "FILE:LINE" for the line that sets a key, which may be spelt as a flag or a variable. It
 // prefers a line with the value. If the key belongs to a topic or a policy, of is its name, and the line is the
 // one nearest to that name. If no line sets a key of the broker, it returns only the name of the first file.
@@ -66,14 +88,17 @@ func Locate(files []File, key, value, of string) string {
 
 func naming(name string) string { return `(^|[^\w.-])` + regexp.QuoteMeta(name) + `([^\w.-]|$)` }
 
-// find returns the number of the first line that matches, or of the one nearest to a name, or 0.
+// find returns the number of the matching line that is in force, or of the one nearest to a name, or 0. In a
+// broker's file the last line counts. A YAML file repeats a key only for further services.
 func (f File) find(pattern, near string) int {
 	lines := f.matching(pattern)
 	if len(lines) == 0 {
 		return 0
 	}
-	if near == "" {
+	if isYAML := slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(f.Name)); near == "" && isYAML {
 		return lines[0]
+	} else if near == "" {
+		return lines[len(lines)-1]
 	}
 	const farthest = 12
 	names := f.matching(naming(near))

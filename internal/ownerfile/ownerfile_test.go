@@ -35,6 +35,20 @@ func TestLocateFindsTheLineThatSetsAValue(t *testing.T) {
 	}
 }
 
+func TestLocateFindsTheLineThatIsInForce(t *testing.T) {
+	included := map[string]File{"1-a.included": {"conf.d/a.conf", "\nappendfsync no\n"}}
+	for text, want := range map[string]string{
+		"appendfsync no\nloglevel notice\nappendfsync no": "redis.conf:3",
+		"appendfsync no\ninclude 1-a.included":            "conf.d/a.conf:2",
+		"include 1-a.included\n\nappendfsync no":          "redis.conf:3",
+		"loglevel notice":                                 "redis.conf",
+	} {
+		if got := Locate(ByPrecedence(File{"redis.conf", text}, included), "appendfsync", "no", ""); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
 func FuzzLocate(f *testing.F) {
 	f.Add("a.b=1\n", "a.b", "1", "")
 	f.Add("(\n", "[", "\xff", "*")

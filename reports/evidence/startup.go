@@ -12,6 +12,7 @@ import (
 var startupSigns = []*regexp.Regexp{
 	regexp.MustCompile(`^panic: |^fatal error: |\bFATAL\b|\[FTL\]|BOOT FAILED|(?i:flag provided but|^\S* ?invalid value|(unknown|unrecognized|invalid) (flag|option|argument))`),
 	regexp.MustCompile(`\bERROR\b|\[(ERR|error)\]|^Exception in`),
+	regexp.MustCompile(`(?i)^(error|fatal):| # (fatal|can't|failed)|: (not found|no such file or directory|permission denied)$`),
 }
 
 // StartupLines returns a few lines from the log of a program that did not start: those from its

@@ -131,7 +131,7 @@ func (l *runner) awaitRunning(ctx context.Context) error {
 	}
 	for _, n := range nodes {
 		if err := AwaitConnection(ctx, l.Plan.Target, n, loginWithin); err != nil {
-			return err
+			return l.explainSilence(n, err)
 		}
 	}
 	if latest == nil && len(nodes) > 1 { // they should be running already
@@ -142,6 +142,17 @@ func (l *runner) awaitRunning(ctx context.Context) error {
 	}
 	l.firstStart.awaited = ""
 	return ctx.Err()
+}
+
+// explainSilence rewords an error of AwaitConnection for a broker that the run has started. Its exit would have
+// ended the wait, so it is still running.
+func (l *runner) explainSilence(n systems.Node, err error) error {
+	failure, failed := errors.AsType[*systems.LoginError](err)
+	if l.cluster.project == nil || !failed || failure.Rejected || failure.Advice != "" {
+		return err
+	}
+	cause := fmt.Errorf("cannot reach %s at %s, although its container is running: %w%s", n.Name, n.TCP, failure, l.startupLog(n.Name))
+	return setup.Error(setup.Target, cause, "It may still be starting, as on a busy machine. If its log shows that it is ready, check that it listens at that address.")
 }
 
 // announceWait reports what the run waits for before its first phase, or that it no longer waits.

@@ -60,7 +60,7 @@ func (l *runner) checkSetup(e history.Event) error {
 
 // startupLog quotes the part of a broker's log that says why it did not start.
 func (l *runner) startupLog(broker string) string {
-	if l.Plan.Target.ConfiguredElsewhere() {
+	if l.Plan.Target.ConfiguredElsewhere() && l.cluster.project == nil {
 		return ""
 	}
 	lines := evidence.StartupLines(rundir.Log(l.Dir, broker))

@@ -34,6 +34,7 @@ type Draft struct {
 	Auth        target.Auth   `json:"auth,omitzero"`
 	Starts      []string      `json:"services"`
 	Without     []string      `json:"without,omitempty"`
+	LeftOut     []LeftOut     `json:"left_out,omitempty"` // the other services, apart from those of Without
 	Stores      []Store       `json:"stores,omitempty"`
 	Application string        `json:"application,omitempty"` // the service that seems to handle the inputs
 	Learned     *Learned      `json:"learned,omitempty"`     // nil without an example
@@ -67,7 +68,11 @@ func forProject(ctx context.Context, p *stack.Project, choice string) (*Draft, e
 	d.findProposals()
 	d.leaveOutHazards()
 	d.Text = []byte(d.scenario())
-	return d, d.check()
+	if err := d.check(); err != nil {
+		return d, err
+	}
+	d.findLeftOut()
+	return d, nil
 }
 
 // adoptChosen copies what the user is told of the chosen cluster.
@@ -231,6 +236,9 @@ func (d *Draft) Guesses() string {
 		}
 		row("credentials", cmp.Or(strings.Join(d.authKeys(), ", "), "none, or the system's default"))
 		row("starts", fmt.Sprintf("%s (%d of the project's %d)", strings.Join(d.Starts, ", "), len(d.Starts), len(d.containers)))
+		for _, l := range d.LeftOut {
+			row("left out", strings.Join(l.Services, ", ")+": "+l.Why)
+		}
 	}
 	for _, s := range d.Stores {
 		row("store", s.Service+" ("+s.Kind+")")

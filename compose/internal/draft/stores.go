@@ -62,5 +62,5 @@ func (d *Draft) isStore(service string) bool {
 }
 
 func (d *Draft) endsByItself(c catalog.Container) bool {
-	return c.Job || d.project.Services[c.Service].SetsUp()
+	return c.Job || d.project.SetsUp(d.project.Services[c.Service])
 }

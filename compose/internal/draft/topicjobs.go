@@ -12,7 +12,7 @@ import (
 func (d *Draft) topicJobs() (names []string) {
 	servers := d.project.WithDependencies(d.needed()...)
 	isAvailable := func(s *stack.Service) bool {
-		isJob := d.project.IsJob(s) || s.SetsUp()
+		isJob := d.project.IsJob(s) || d.project.SetsUp(s)
 		return slices.Contains(servers, s) || isJob && len(d.project.Hazards(s)) == 0
 	}
 	for _, c := range d.containers {
@@ -29,6 +29,6 @@ func (d *Draft) topicJobs() (names []string) {
 func (d *Draft) turnsToBrokers(c catalog.Container) bool {
 	return slices.ContainsFunc(d.containers, func(broker catalog.Container) bool {
 		_, depends := d.project.Services[c.Service].DependsOn[broker.Service]
-		return d.chosen.Has(broker.Service) && (depends || broker.NamedIn(c.Text()))
+		return d.chosen.Has(broker.Service) && (depends || broker.NamedIn(c.Text()) || c.Administers() && broker.NamedIn(c.Script()))
 	})
 }

@@ -76,7 +76,39 @@ func (p *Project) describe(ctx context.Context, s *Service) catalog.Container {
 		return slices.SortedFunc(maps.Values(byPath), func(a, b catalog.ContainerFile) int { return cmp.Compare(a.Path, b.Path) })
 	})
 	c.Missing = func(name string) string { return p.missingFile(s, name) }
+	c.Place = s.placeOf
 	return c
+}
+
+// placeOf names a path of the container as a part of a named volume or of a bound directory, or returns "".
+func (s *Service) placeOf(name string) string {
+	var inner Mount
+	for _, m := range s.Volumes {
+		if within(m.Target, name) && len(m.Target) > len(inner.Target) {
+			inner = m
+		}
+	}
+	inside := path.Join("/", inner.Volume.Subpath, strings.TrimPrefix(name, path.Clean(inner.Target)))
+	switch {
+	case inner.Source == "":
+		return ""
+	case inner.Type == bindMount:
+		return filepath.Join(inner.Source, inside)
+	case inside == "/":
+		return "the volume " + inner.Source
+	}
+	return inside[1:] + " in the volume " + inner.Source
+}
+
+// SharedData returns, by service, the warning for each broker of a cluster whose servers share their data.
+func (c *Copy) SharedData(ctx context.Context) map[string]string {
+	warnings := map[string]string{}
+	for _, cluster := range catalog.Recognize(c.Containers(ctx)) {
+		for _, n := range cluster.Nodes {
+			warnings[n.Service] = cmp.Or(warnings[n.Service], cluster.SharedData)
+		}
+	}
+	return warnings
 }
 
 // filesIn reads the small files of a mount.
@@ -129,9 +161,13 @@ func (p *Project) missingFile(s *Service, name string) string {
 	return source
 }
 
-// SetsUp reports whether a service seems to prepare other services and then end.
-func (s *Service) SetsUp() bool {
-	return s.restartPolicy() != "always" && len(s.Ports) == 0 && setUpName.MatchString(s.Name)
+// SetsUp reports whether a service seems to prepare other services and then end. Its commands show that if it
+// uses a broker's own tools. For any other program, only the name can.
+func (p *Project) SetsUp(s *Service) bool {
+	if s.restartPolicy() == "always" || len(s.Ports) > 0 {
+		return false
+	}
+	return setUpName.MatchString(s.Name) || p.describe(context.Background(), s).Administers()
 }
 
 // recognizedSecret returns the secret that "pestle init --compose" gave a variable's name, or "".

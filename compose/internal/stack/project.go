@@ -91,7 +91,8 @@ type Port struct {
 type Mount struct {
 	Type, Source, Target string
 	ReadOnly             bool `json:"read_only"`
-	Mode, UID, GID       any  // of a secret or a config
+	Volume               struct{ Subpath string }
+	Mode, UID, GID       any // of a secret or a config
 }
 
 // Attachment is the definition of a secret or a config.

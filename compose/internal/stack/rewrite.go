@@ -23,6 +23,7 @@ type Site struct {
 	Images map[string]Image // by service
 
 	ClientPorts map[string]string // see Copy.ClientPorts
+	SharedData  map[string]string // see Copy.SharedData
 
 	OwnImage   string   // the image with Pestle's program
 	Agent      []string // the command of a network agent in OwnImage
@@ -63,6 +64,8 @@ type Unit struct {
 	Serves    string         // the port for its clients if it is a broker, or ""
 	Disks     map[string]int // the number of the disk at each path that can lose power
 	Storage   Storage        // what a new container would keep; zero unless it is a broker
+
+	SharedData string // see Copy.SharedData
 }
 
 // Model is a copy as Compose is to create it.
@@ -155,8 +158,9 @@ func (m *Model) addUnit(s *Service, p scenarios.Process) {
 	}
 	u.Awaits = m.awaitedBy(s)
 	u.Serves = m.site.ClientPorts[s.Name]
+	u.SharedData = m.site.SharedData[s.Name]
 	u.Inherits = len(s.Healthcheck.Test) == 0
-	u.SetsUp = p.Role == "" && s.SetsUp()
+	u.SetsUp = p.Role == "" && m.SetsUp(s)
 	for name, d := range s.DependsOn {
 		u.Needs[name] = d.condition()
 	}

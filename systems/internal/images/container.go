@@ -31,6 +31,7 @@ type Container struct {
 
 	Files   func() []File            // lists the small files that the project gives it
 	Missing func(path string) string // returns the absent file that should be bound at a path, or ""
+	Place   func(path string) string // names what holds a path if other containers can mount it too, or returns ""
 }
 
 // File is a file in a container.

@@ -75,6 +75,7 @@ func readKafka(b *broker) bool {
 		b.uncopied = "offsets.topic.replication.factor is 1, so a consumer group stops while the one broker with its offsets is down. Raise it to the number of brokers, or to 3."
 	}
 	b.data = kafkaData(o)
+	b.store, _, _ = strings.Cut(o.get("log.dirs", "log.dir"), ",")
 	if isOn(o.get("unclean.leader.election.enable")) {
 		b.warn("unclean.leader.election.enable lets a stale replica lead, which can lose messages.")
 	}

@@ -86,6 +86,7 @@ func readNATS(b *broker) bool {
 	if http := cmp.Or(flags.get("m", "http_port"), o.get("http_port", "monitor_port", "http")); http != "" && !isLoopback(hostOf(http)) {
 		b.node.HTTP = b.at(http)
 	}
+	b.store = cmp.Or(flags.get("sd", "store_dir"), o.get("jetstream.store_dir", "jetstream.store", "jetstream.storedir", "store_dir"))
 	b.peers = flags.get("routes") + " " + b.variable("NATS_CLUSTER_ROUTES", "NATS_CLUSTER_SEED_NODE")
 	for key := range o {
 		if matches(`^(cluster\.routes\.|gateway\.gateways\.\d+\.url)`, key) { // gateways share one JetStream

@@ -27,6 +27,9 @@ type Cluster struct {
 	Client   string   // if it can be an application's store, the start of a shell command that logs in to it
 	Listing  []string // if it can be an application's store, the outline of a command that lists the effects; Pestle itself uses Client
 
+	// SharedData has sentences if several servers keep their data in one place. Warnings has them too.
+	SharedData string
+
 	// Doubtful lists the project's other brokers of this system that may belong to the cluster, although no
 	// setting that could be read says so. Warnings names them too.
 	Doubtful []string
@@ -82,6 +85,7 @@ type broker struct {
 	tooFew  string // the warning for a smaller cluster
 
 	uncopied string // the warning for a cluster of several brokers, or ""
+	store    string // a path that no other server may write, or ""
 	data     string // its entry in Cluster.Data, or ""
 
 	onlyRoutes bool // it stores nothing, so its Refusal counts only if that goes for its whole cluster
@@ -135,6 +139,7 @@ func Recognize(project []Container) (clusters []Cluster) {
 				found, taken[key] = append(found, b), true
 			}
 		}
+		findSharedData(found)
 		for rest := slices.Clone(found); len(rest) > 0; {
 			var members []*broker
 			members, rest = connected(rest)
@@ -264,6 +269,7 @@ func join(connected []*broker) Cluster {
 				c.Losses = append(c.Losses, loss)
 			}
 		}
+		c.SharedData = cmp.Or(c.SharedData, b.SharedData)
 		c.Nodes, c.Refusal = append(c.Nodes, b.node), cmp.Or(c.Refusal, b.Refusal)
 		c.Needs, c.Warnings = slices.Concat(c.Needs, b.Needs), slices.Concat(c.Warnings, b.Warnings)
 	}

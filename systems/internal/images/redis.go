@@ -3,6 +3,7 @@ package images
 import (
 	"cmp"
 	"errors"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -62,6 +63,7 @@ func readRedis(b *broker) bool {
 	}
 	o := redisSettings(b)
 	b.node.Address, b.peers = b.at(o.get("port"), "6379"), o.get("replicaof", "slaveof")
+	b.store = path.Join(cmp.Or(o.get("dir"), "/data"), cmp.Or(o.get("dbfilename"), "dump.rdb"))
 	isReplica := b.peers != "" && !strings.EqualFold(b.peers, "no one")
 	for _, c := range b.project { // a job may attach the replica
 		for line := range strings.Lines(c.script()) {

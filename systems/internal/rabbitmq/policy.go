@@ -74,7 +74,7 @@ func (s *System) copyPolicy(ctx context.Context, n systems.Node, topic, channel 
 }
 
 // checkOperatorPolicy returns a setup error if the operator policy lets the queue drop messages in a run. No
-// other policy can lift such a limit.
+// other policy can remove such a limit.
 func (q queueInfo) checkOperatorPolicy() error {
 	const day = float64(24 * time.Hour / time.Millisecond)
 	for _, key := range limitKeys {

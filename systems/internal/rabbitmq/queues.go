@@ -32,6 +32,8 @@ type queueInfo struct {
 
 	policy   policyInfo
 	operator policyInfo // only the keys in which it overrules the policy
+
+	isListedByCommand bool // and so no API is there to give another queue its policy
 }
 
 // definition holds the arguments of a queue, or the keys of a policy.

@@ -84,7 +84,7 @@ func (s *System) wantedMembers() int {
 
 // ObserveTopics implements systems.Imitator.
 func (s *System) ObserveTopics(ctx context.Context, n systems.Node, topic string) (seen target.Observed, err error) {
-	seen, err = observeQueues(ctx, n, func(q queueInfo) string {
+	seen, err = s.observeQueues(ctx, n, func(q queueInfo) string {
 		if q.Type == "classic" || q.Type == "quorum" {
 			return ""
 		}
@@ -124,15 +124,23 @@ func (q queueInfo) defaults() target.Properties {
 }
 
 // observeQueues describes the queues that outlive their connections. whyNot says why one cannot be tested.
-func observeQueues(ctx context.Context, n systems.Node, whyNot func(queueInfo) string) (seen target.Observed, err error) {
+func (s *System) observeQueues(ctx context.Context, n systems.Node, whyNot func(queueInfo) string) (seen target.Observed, err error) {
 	queues, err := listQueues(ctx, n)
 	if why := whyWithheld(err); why != "" {
-		return target.Observed{Unseen: why}, nil
+		queues, err = s.listByCommand(ctx, n)
+		if err != nil {
+			return target.Observed{Unseen: why}, ctx.Err()
+		}
 	}
 	for _, q := range queues {
-		if !q.Exclusive && !q.AutoDelete && !isInternal(q.Name) {
-			seen.Topics = append(seen.Topics, target.TopicKind{Topics: []string{q.Name}, Properties: q.properties(), Uncopied: q.limits(), Why: whyNot(q)})
+		if q.Exclusive || q.AutoDelete || isInternal(q.Name) {
+			continue
 		}
+		kind := target.TopicKind{Topics: []string{q.Name}, Properties: q.properties(), Uncopied: q.limits(), Why: whyNot(q)}
+		if q.isListedByCommand && kind.Properties.Value("ha-mode") != "" {
+			seen.Unseen = "only the management API shows whether Pestle's queues are mirrored like yours"
+		}
+		seen.Topics = append(seen.Topics, kind)
 	}
 	return seen, err
 }
@@ -205,8 +213,8 @@ func (s *Streams) Wanted() target.Properties {
 }
 
 // ObserveTopics implements systems.Imitator.
-func (*Streams) ObserveTopics(ctx context.Context, n systems.Node, _ string) (target.Observed, error) {
-	return observeQueues(ctx, n, func(q queueInfo) string {
+func (s *Streams) ObserveTopics(ctx context.Context, n systems.Node, _ string) (target.Observed, error) {
+	return s.observeQueues(ctx, n, func(q queueInfo) string {
 		if q.Type == "stream" {
 			return ""
 		}

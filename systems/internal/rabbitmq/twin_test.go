@@ -49,7 +49,7 @@ func managedNode(t *testing.T, status int) (n systems.Node, change *string) {
 
 func TestATwinGetsTheMirroringOfTheOwnersQueueButNotItsLimits(t *testing.T) {
 	n, change := managedNode(t, http.StatusCreated)
-	seen, err := observeQueues(t.Context(), n, func(queueInfo) string { return "" })
+	seen, err := new(System).observeQueues(t.Context(), n, func(queueInfo) string { return "" })
 	if err != nil || len(seen.Topics) != 5 {
 		t.Fatal(seen, err)
 	}

@@ -1,0 +1,30 @@
+package campaign
+
+import (
+	"testing"
+
+	"pestle/internal/gap"
+	"pestle/scenarios"
+	"pestle/systems/target"
+)
+
+func TestTopicsThatWereNeitherSeenNorDescribedAreAGap(t *testing.T) {
+	unseen := &target.Twin{Unseen: "the brokers have none"}
+	for name, c := range map[string]struct {
+		twin     *target.Twin
+		settings map[string]string
+		isGap    bool
+	}{
+		"unseen":             {unseen, nil, true},
+		"another setting":    {unseen, map[string]string{"compression": "s2"}, true},
+		"described":          {unseen, map[string]string{"storage": "file"}, false},
+		"seen in part":       {&target.Twin{TopicKind: target.TopicKind{Topics: []string{"orders"}}, Unseen: "some are hidden"}, nil, false},
+		"Pestle's own topic": {nil, nil, false},
+	} {
+		owners := target.Target{Kind: "nats", Running: make([]target.Node, 1), Settings: c.settings, Twin: c.twin}.Complete()
+		gaps := twinGaps(scenarios.Plan{Target: owners})
+		if (len(gaps) == 1 && gaps[0].Level() == gap.BlocksGate) != c.isGap {
+			t.Errorf("%s: got %v", name, gaps)
+		}
+	}
+}
