@@ -11,14 +11,17 @@ const (
 	slowestBytesPerTick = 2 << 10
 	// slowestResponses is the number of responses after which a slow one counts half.
 	slowestResponses = 32
+	// A response within quickTicks replaces a slow one of a similar size.
+	quickTicks = 1
 )
 
 // fetchTimeout decides how long a snapshot transfer waits before it repeats its requests. A large message
 // on a slow link takes far longer than the usual response, and a copy of it would only delay the rest.
 type fetchTimeout struct {
-	slowest   int // Longest recent response time, in ticks.
-	responses int
-	backoff   int // Doublings since the last response whose time is known.
+	slowest     int // Longest recent response time, in ticks.
+	slowestSize int // Bytes of that response.
+	responses   int
+	backoff     int // Doublings since the last response whose time is known.
 }
 
 // ticks returns the timeout.
@@ -35,5 +38,11 @@ func (t *fetchTimeout) noteResponse(ticks uint64, size int) {
 		t.slowest /= 2
 	}
 	explained := max(stallTicks, size/slowestBytesPerTick)
-	t.slowest = max(t.slowest, min(int(min(ticks, maxSlowestTicks)), explained))
+	took := min(int(min(ticks, maxSlowestTicks)), explained)
+	// Otherwise each lost frame would cost seconds, long after a slow link or a paused node has recovered.
+	hasRecovered := took <= quickTicks && 2*size >= t.slowestSize
+	if took > t.slowest || hasRecovered {
+		t.slowest = took
+		t.slowestSize = size
+	}
 }
