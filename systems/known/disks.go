@@ -86,6 +86,10 @@ func rabbitMQDiskBugs() []signature {
 		Bug: rabbitMQ16422, system: "rabbitmq", trigger: []step{{kinds: failedWrite}}, causes: lost,
 		evidence: logged("is gone. Stopping its top level supervisor"),
 	}, {
+		Bug:    Bug{"rabbitmq-short-write", "the replicas of a quorum queue fail to start after short writes and a kill", "", section},
+		system: "rabbitmq", trigger: []step{{kinds: "disk-write-short"}, {kinds: "kill power-loss"}}, causes: lost + stalled,
+		evidence: func(s sighting) bool { return s.loggedBy("gap_between_snapshot_and_first_index") > 0 },
+	}, {
 		Bug:    Bug{"rabbitmq-directories", "a power loss undoes changes of directories that the node has not synced", "", section},
 		system: "rabbitmq", before: "4.0", trigger: []step{{kinds: "power-loss"}}, causes: lost + vanished + cannotStart,
 		evidence: sighting.undidNames,

@@ -36,6 +36,7 @@ func TestAMatchNeedsTheTriggerAndTheEvidence(t *testing.T) {
 		{"beanstalkd-536", "disk-write-short kill", "no-data-loss/acked-message-lost", "file.c:1 in filewrite"},
 		{"nsq-unreadable-file", "disk-read-error", "no-data-loss/acked-message-lost", "saving bad file"},
 		{"beanstalkd-477", "fsync-error power-loss", "no-data-loss/acked-message-lost", "walg.c:1 in walsync: fsync"},
+		{"rabbitmq-short-write", "disk-write-short kill", "no-data-loss/acked-message-lost", "{gap_between_snapshot_and_first_index,"},
 		{"rabbitmq-empty-feature-flags", "power-loss", "comes-back/broker-exited", "try_to_read_enabled_feature_flags_list"},
 	} {
 		system, _, _ := strings.Cut(c.id, "-")

@@ -163,6 +163,10 @@ func rabbitMQTriggers() []Trigger {
 		Parts: []string{"failing-writes"}, Faults: "disk-full disk-write-short file-error", Trials: "disk-full|disk-write-short|file-error",
 		concerns: func(t Target) bool { return t.mayHave("queues", "classic", "mirrored") },
 	}, {
+		Bug: "rabbitmq-short-write", Reason: "No write is cut short, because after a later kill the replicas of a quorum queue can fail to start, and lose confirmed messages.",
+		Parts: []string{"failing-writes"}, Faults: "disk-write-short", Needs: []string{"kill power-loss"},
+		concerns: func(t Target) bool { return isCluster(t) && t.mayHave("queues", "quorum") },
+	}, {
 		Bug: "rabbitmq-empty-feature-flags", Reason: "No power loss drops old unsynced writes, because RabbitMQ never syncs its file of feature flags, and cannot start if that is empty.",
 		Parts: []string{"posix", "untorn", "total"}, Trials: "power-loss",
 	}}
