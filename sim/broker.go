@@ -42,6 +42,8 @@ type broker struct {
 	leaving      bool        // the cluster has been asked to remove the broker
 	removed      bool        // the removal is complete
 
+	intactBodies map[core.Body]disk.Edition // the bodies that checkBodies saw last, with the editions of their files
+
 	beforeCrash channelsBeforeCrash
 	waits       waitWatch
 	nextWake    int64  // time from which a step is followed by a needless wake-up
@@ -342,7 +344,7 @@ func (b *broker) executeEffects(now int64) {
 	if b.core != nil && !b.ready && b.core.Ready() {
 		b.ready, b.readySince = true, now
 		if !b.watch.over() && b.diskReliable() {
-			b.reportViolation(now, b.checkTailRepaired(b.disk, &b.mirror))
+			b.sample(ofStart, func() { b.reportViolation(now, b.checkTailRepaired(b.disk, &b.mirror)) })
 		}
 		b.scheduleReadyProbe(now, b.process)
 		for i := range b.early {

@@ -55,7 +55,7 @@ func (b *broker) completeDiskEffect(now int64, r *simdir.Result) {
 		b.reads--
 	}
 	if r.Effect.Kind == step.FxRecycle || r.Effect.Kind == step.FxRemove { // the file's old content is gone
-		b.checkRestartable(now)
+		b.sampleRestartable(now)
 	}
 	switch {
 	case r.Fatal != nil:

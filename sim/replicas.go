@@ -110,8 +110,8 @@ func (w *world) replicaAnswered(now int64, id int, reply *step.Reply) {
 		if m.Stored == nil {
 			continue
 		}
-		if decoded, _, err := workload.Decode(w.plan.Workload.Topic, "", state.Open(m.Stored, m.Sum).Body); err == nil {
-			replica.IDs = append(replica.IDs, decoded.ID.String())
+		if id, ok := w.idOf(state.Open(m.Stored, m.Sum).Body); ok {
+			replica.IDs = append(replica.IDs, id)
 		}
 	}
 	if reply.Page.Next == nil {
@@ -119,6 +119,24 @@ func (w *world) replicaAnswered(now int64, id int, reply *step.Reply) {
 		return
 	}
 	w.peekReplica(now, *reply.Page.Next)
+}
+
+// idOf returns the ID in an intact body. Each read lists a body once for every broker and channel, so its
+// checksum is verified only the first time.
+func (w *world) idOf(body []byte) (string, bool) {
+	if id, ok := w.replicaIDs[string(body)]; ok {
+		return id, true
+	}
+	decoded, _, err := workload.Decode(w.plan.Workload.Topic, "", body)
+	if err != nil {
+		return "", false
+	}
+	if w.replicaIDs == nil {
+		w.replicaIDs = map[string]string{}
+	}
+	id := decoded.ID.String()
+	w.replicaIDs[string(body)] = id
+	return id, true
 }
 
 // endReplica ends the turn of the current replica. unread is as in run.Replica.

@@ -38,6 +38,7 @@ type watch struct {
 	teardown  teardown
 	bursts    *bursts // nil if the plan has none
 	disks     diskChecks
+	costs     checkCosts
 	violation *invariant.Breach
 	reported  []string // names of the violated invariants
 	earlyAck  bool     // a publish was acknowledged before it was stored; the run continues to see if it is lost
@@ -108,7 +109,7 @@ func (b *broker) checkInvariants(now int64) {
 		}
 	}
 	if slices.Contains(b.fx.Points, step.PointVoteGranted) || slices.Contains(b.fx.Points, step.PointSnapshotInstalled) {
-		b.checkRestartable(now)
+		b.sampleRestartable(now)
 	}
 }
 
@@ -372,6 +373,14 @@ func (w *world) compareStates(now int64) {
 		b.checkStepDown(now)
 		b.checkWaits(now)
 		b.checkPace(now)
+	}
+	w.sample(ofStates, func() { w.checkSameStates(now) })
+	w.tearDown(now)
+	w.scheduleHostEvent(now+statesEvery, evStates, 0, 0)
+}
+
+func (w *world) checkSameStates(now int64) {
+	for _, b := range w.brokers {
 		if !b.ready || !b.core.TakesPart() || !b.diskReliable() {
 			continue
 		}
@@ -381,8 +390,6 @@ func (w *world) compareStates(now int64) {
 			}
 		}
 	}
-	w.tearDown(now)
-	w.scheduleHostEvent(now+statesEvery, evStates, 0, 0)
 }
 
 // updateStableLeaders passes each group's healthy leader, if any, to the invariant checker.

@@ -19,22 +19,13 @@ import (
 // This file checks the cluster's disks: the state that a broker would recover from its
 // disk, now or after a power loss.
 
-// Each check of a disk runs a recovery, so the frequent ones are sampled. Each kind may read
-// an initial number of bytes, and then recoveryPerEvent more for each event of the run. That
-// keeps it at about a twentieth of the run's CPU time, however much data the brokers store.
 const (
-	recoveryPerEvent = 128
 	recoveryOverhead = 32 << 10 // cost of a recovery apart from its reads, in bytes
-	majorityInitial  = 2 << 20
-	restartInitial   = 16 << 20
-	majorityEvery    = 2000 // minimum number of events between two checks of all disks
+	majorityEvery    = 2000     // minimum number of events between two checks of all disks
 )
 
 // diskChecks holds the state of the checks that run a recovery.
 type diskChecks struct {
-	cost         uint64 // total cost of the recoveries so far, in bytes
-	majorityCost uint64 // the part of cost spent by sampleDurableMajority
-	restartCost  uint64 // the part of cost spent by checkRestartable
 	nextMajority uint64 // event count before which sampleDurableMajority does nothing
 
 	// repaired is the mirror for checkTailRepaired while the broker's own mirror is in use.
@@ -60,14 +51,14 @@ type recoveryInput struct {
 
 // sampleDurableMajority runs checkDurableMajority if its share of the run's time allows.
 func (w *world) sampleDurableMajority() *invariant.Breach {
-	c, events := &w.watch.disks, w.trace.events
-	if events < c.nextMajority || c.majorityCost > majorityInitial+events*recoveryPerEvent {
+	if w.trace.events < w.watch.disks.nextMajority {
 		return nil
 	}
-	before := c.cost
-	found := w.checkDurableMajority()
-	c.majorityCost += c.cost - before
-	c.nextMajority = events + majorityEvery
+	var found *invariant.Breach
+	w.sample(ofMajority, func() {
+		found = w.checkDurableMajority()
+		w.watch.disks.nextMajority = w.trace.events + majorityEvery
+	})
 	return found
 }
 
@@ -172,9 +163,9 @@ func (b *broker) recoverWith(files []disk.Kept, r *core.Recovery, load func([]co
 	for _, f := range files {
 		list = append(list, core.File{Number: f.Name, Size: int64(len(f.Content))})
 	}
-	b.watch.disks.cost += recoveryOverhead
+	b.watch.costs.total += recoveryOverhead
 	err := load(list, func(file uint64, size int64) ([]byte, error) {
-		b.watch.disks.cost += uint64(size)
+		b.watch.costs.total += uint64(size)
 		i := slices.IndexFunc(files, func(f disk.Kept) bool { return f.Name == file })
 		return files[i].Content[:size], nil
 	})
@@ -239,14 +230,17 @@ func (b *broker) checkPowerLossOutcomes(now int64) {
 // recordDurableState checks the disk of a broker that has exited, and records the state
 // that it must recover when it restarts.
 func (b *broker) recordDurableState(now int64) {
+	if b.watch.over() {
+		return
+	}
+	b.watch.Forget(b.number)
+	if b.diskReliable() {
+		b.sample(ofExit, func() { b.checkDiskAfterExit(now) })
+	}
+}
+
+func (b *broker) checkDiskAfterExit(now int64) {
 	w := b.watch
-	if w.over() {
-		return
-	}
-	w.Forget(b.number)
-	if !b.diskReliable() {
-		return
-	}
 	image, _, found := b.recoverDurable(b.disk)
 	if b.reportViolation(now, found) {
 		return
@@ -263,16 +257,16 @@ func (b *broker) recordDurableState(now int64) {
 	b.reportViolation(now, b.checkDamageIsNoticed(b.mirror.Files, image))
 }
 
-// checkRestartable checks that the broker could restart from the data that is durable now.
-// It does nothing if these checks have used up their share of the run's time.
-func (b *broker) checkRestartable(now int64) {
-	c := &b.watch.disks
-	if b.watch.over() || c.restartCost > restartInitial+b.trace.events*recoveryPerEvent || !b.diskReliable() {
-		return
+// sampleRestartable runs checkRestartable if its share of the run's time allows.
+func (b *broker) sampleRestartable(now int64) {
+	if !b.watch.over() && b.diskReliable() {
+		b.sample(ofRestart, func() { b.checkRestartable(now) })
 	}
-	before := c.cost
+}
+
+// checkRestartable checks that the broker could restart from the data that is durable now.
+func (b *broker) checkRestartable(now int64) {
 	image, _, found := b.recoverDurable(b.disk)
-	c.restartCost += c.cost - before
 	if b.reportViolation(now, found) {
 		return
 	}
@@ -286,6 +280,7 @@ func (b *broker) checkRestartable(now int64) {
 // peek returns the durable bytes at a position in the broker's journal, ignoring media
 // damage.
 func (b *broker) peek(at journal.Position, size int64) []byte {
+	b.watch.costs.total += uint64(size) * indexByteCost
 	data, _ := b.disk.CleanBytes(at.File, at.Offset, size)
 	return data
 }
@@ -298,8 +293,15 @@ func (b *broker) checkBodies(now int64) {
 		return
 	}
 	var body []byte
+	earlier := b.intactBodies
+	b.intactBodies = make(map[core.Body]disk.Edition, len(earlier))
 	for group := uint32(1); group < groupsOf(b.core); group++ {
 		for _, x := range b.core.Bodies(group, b.peek) {
+			edition := b.disk.Edition(x.Where.File)
+			b.intactBodies[x] = edition
+			if checked, ok := earlier[x]; ok && checked == edition {
+				continue
+			}
 			var found bool
 			body, found = b.disk.CleanBytesIn(body, x.Where.File, x.Where.Offset, x.Size)
 			if !found || !index.Intact(body, x.Sum) {

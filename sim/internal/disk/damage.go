@@ -199,6 +199,22 @@ func (d *Disk) CleanBytesIn(buffer []byte, name uint64, off, n int64) ([]byte, b
 	return buffer[:n], true
 }
 
+// Edition identifies the durable content of a file. CleanBytes returns the same bytes for equal editions.
+type Edition struct {
+	file    *file
+	size    int64
+	changes uint64
+}
+
+// Edition returns the present edition of a file, or the zero value if the file does not exist.
+func (d *Disk) Edition(name uint64) Edition {
+	f := d.names.file(name)
+	if f == nil {
+		return Edition{}
+	}
+	return Edition{f, f.size, f.durable.changes}
+}
+
 // eachFile calls do, in a deterministic order, for each file that exists or that a crash
 // could bring back.
 func (d *Disk) eachFile(do func(*file)) {

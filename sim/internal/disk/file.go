@@ -53,6 +53,8 @@ func (f *file) shrink() {
 type image struct {
 	pages []*page
 	owned []bool // for each page: nothing else refers to it, so it may be changed in place
+
+	changes uint64 // number of writes and truncations
 }
 
 type page [pageSize]byte
@@ -73,6 +75,7 @@ func (m *image) read(off int64, p []byte) {
 
 // write stores p at an offset.
 func (m *image) write(off int64, p []byte) {
+	m.changes++
 	for len(p) > 0 {
 		i, at := off/pageSize, off%pageSize
 		n := min(int64(len(p)), pageSize-at)
@@ -105,6 +108,7 @@ func (m *image) share() []*page {
 
 // truncate zeroes all bytes from offset size on.
 func (m *image) truncate(size int64) {
+	m.changes++
 	whole := (size + pageSize - 1) / pageSize
 	if whole >= int64(len(m.pages)) {
 		whole = int64(len(m.pages))

@@ -68,3 +68,31 @@ func changeAtRandom(d *Disk, chance *random.Stream) {
 		d.EndWrite()
 	}
 }
+
+func TestAFileKeepsItsEditionOnlyWhileItsDurableBytesStay(t *testing.T) {
+	const probed = 64
+	repeats := 0
+	for seed := range uint64(30) {
+		chance := random.New(seed, "edition")
+		d := instant(seed)
+		seen := map[Edition][]byte{}
+		for range 100 {
+			changeAtRandom(d, chance)
+			for name := range uint64(probed) {
+				edition := d.Edition(name)
+				content, _ := d.CleanBytes(name, 0, edition.size)
+				earlier, isKnown := seen[edition]
+				if isKnown && !bytes.Equal(earlier, content) {
+					t.Fatalf("seed %d: file %d changed within an edition", seed, name)
+				}
+				if isKnown && len(content) > 0 {
+					repeats++
+				}
+				seen[edition] = content
+			}
+		}
+	}
+	if repeats == 0 {
+		t.Error("no file kept its edition")
+	}
+}
