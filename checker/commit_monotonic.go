@@ -1,6 +1,10 @@
 package checker
 
-import "pestle/history"
+import (
+	"math"
+
+	"pestle/history"
+)
 
 // CommitMonotonic is the name (slug) of the property commit-monotonic.
 const CommitMonotonic = "commit-monotonic"
@@ -16,7 +20,7 @@ func declareCommitMonotonic() declaration {
 			Slug: CommitMonotonic, Class: Safety,
 			Statement:  "a consumer group's committed offset never moves backwards or past a message that was not consumed",
 			Needs:      "some consumer must resume from a committed offset",
-			Exemptions: "a consumer that a fault has held up may report a commit after a later one of another consumer; with at-most-once delivery, a commit may be one message ahead; a commit may pass a message that retention or compaction may have removed",
+			Exemptions: "a consumer that a fault has held up may report a commit after a later one of another consumer, if that consumer began no earlier; with at-most-once delivery, a commit may be one message ahead; a commit may pass a message that retention or compaction may have removed",
 			Headline:   "A consumer group's committed offset moved backwards or skipped a message",
 		},
 		causes: []Cause{
@@ -58,6 +62,33 @@ type groupProgress struct {
 
 	committer   *consumer // The consumer that reported the latest commit, or nil.
 	committedAt int64
+
+	tenures map[*consumer]*tenure
+}
+
+// tenure holds the offsets that a consumer can have committed while it owned a partition.
+type tenure struct {
+	from uint64 // Its starting offset, or its latest commit.
+	upTo uint64 // The starting offset of the next owner; stillOwned until there is one.
+}
+
+const stillOwned = math.MaxUint64
+
+// mayHaveCommitted reports whether a consumer can have committed an offset before it lost the partition.
+func (g *groupProgress) mayHaveCommitted(by *consumer, offset uint64) bool {
+	t := g.tenures[by]
+	return t == nil || t.from <= offset && offset <= t.upTo
+}
+
+// handOver records that a consumer has become the owner at an offset.
+func (g *groupProgress) handOver(to *consumer, offset uint64) {
+	//det:orderfree each tenure is changed by itself
+	for _, t := range g.tenures {
+		if t.upTo == stillOwned {
+			t.upTo = offset
+		}
+	}
+	g.tenures[to] = &tenure{from: offset, upTo: stillOwned}
 }
 
 func (p *commitMonotonic) of(s *stream, l *log) *groupProgress {
@@ -66,7 +97,7 @@ func (p *commitMonotonic) of(s *stream, l *log) *groupProgress {
 	}
 	g := p.groups[groupLog{s.index, l.index}]
 	if g == nil {
-		g = &groupProgress{}
+		g = &groupProgress{tenures: map[*consumer]*tenure{}}
 		p.groups[groupLog{s.index, l.index}] = g
 	}
 	return g
@@ -80,13 +111,17 @@ func (p *commitMonotonic) consumed(s *stream, place place) {
 
 // commits checks an offset whose commit the target confirmed.
 //
-// A consumer that was held up may learn of its commit only after the next owner has committed more. If that
-// commit has really moved the offset back, the next assignment shows it.
+// A consumer that was held up may learn of its commit only after the next owner has committed more. That commit
+// came before the handover, so it is not above the offset at which the next owner began.
 func (p *commitMonotonic) commits(s *stream, by *consumer, place place, e *history.Event) {
 	p.committed++
 	g := p.of(s, place.log)
 	isOvertaken := place.offset < g.committed && g.committer != nil && g.committer != by
-	if isOvertaken && p.excuse(by.onLink(anyBroker, g.committedAt-noticeLag, stalled|networkFault)) {
+	isLateReport := isOvertaken && g.mayHaveCommitted(by, place.offset)
+	if t := g.tenures[by]; t != nil {
+		t.from = place.offset
+	}
+	if isLateReport && p.excuse(by.onLink(anyBroker, g.committedAt-noticeLag, stalled|networkFault)) {
 		return
 	}
 	g.committer, g.committedAt = by, e.T
@@ -94,11 +129,13 @@ func (p *commitMonotonic) commits(s *stream, by *consumer, place place, e *histo
 }
 
 // begins checks the offset at which a consumer is assigned to start reading.
-func (p *commitMonotonic) begins(s *stream, place place, e *history.Event) {
+func (p *commitMonotonic) begins(s *stream, by *consumer, place place, e *history.Event) {
 	if place.offset > 0 {
 		p.resumed++
 	}
-	if g := p.of(s, place.log); s.createdAt > 0 && *g == (groupProgress{}) {
+	g := p.of(s, place.log)
+	g.handOver(by, place.offset)
+	if s.createdAt > 0 && g.committed == 0 && g.consumed == 0 && g.committer == nil {
 		g.committed = place.offset // A channel created during the run may start at the end of the log.
 	}
 	p.checkOffset(s, place, e, "was assigned to "+e.Src+" as its starting offset")

@@ -41,7 +41,9 @@ func (p *deliveryGuarantee) excuseForgottenKey(m *message, e *history.Event) {
 func (p *deliveryGuarantee) mayHaveForgotten(m *message, e *history.Event) bool {
 	rules, from, stored := p.run.cfg.Duplication, m.firstUnrefusedTry(), e.T
 	seen, isLog := p.run.placeOf(m.topic, e.Pos)
-	if acked, _ := p.run.placeOf(m.topic, m.ackedPos); isLog && seen.log == acked.log && seen.offset < acked.offset && e.Ev != history.Ack {
+	acked, _ := p.run.placeOf(m.topic, m.ackedPos)
+	precedesAcked := isLog && seen.log == acked.log && seen.offset < acked.offset
+	if e.Ev != history.Ack && (precedesAcked || p.endedWithAck(m, from)) {
 		stored = m.ackedLast // Both copies existed then, however late this one is read.
 	}
 	restoredSince := func(t int64) bool {
@@ -50,4 +52,15 @@ func (p *deliveryGuarantee) mayHaveForgotten(m *message, e *history.Event) bool 
 	return rules.KeyWindow > 0 && (stored-from >= rules.KeyWindow || p.run.onBrokers.during(anyBroker, from, stored, clockJump.when(!rules.IgnoresWallClock)) != 0) ||
 		rules.ForgetsAny && restoredSince(from) ||
 		rules.ForgetsConsumed && m.firstRead.consumer != "" && restoredSince(m.firstRead.at)
+}
+
+// endedWithAck reports whether no try of m can have been stored after its last ack. One that had no answer
+// can, if a fault since the time from has held it up on its way.
+func (p *deliveryGuarantee) endedWithAck(m *message, from int64) bool {
+	if m.acked == 0 || m.tries[len(m.tries)-1].at > m.ackedLast {
+		return false
+	}
+	const delays = stalled | networkFault | badDisk
+	wasHeldUp := p.run.onBrokers.during(anyBroker, from, m.ackedLast, delays)|m.producer.during(from, m.ackedLast, delays) != 0
+	return m.acked+m.failed == len(m.tries) || !wasHeldUp
 }

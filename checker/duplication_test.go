@@ -60,3 +60,29 @@ func TestForwardingExcusesOnlyRedeliveries(t *testing.T) {
 		}
 	}
 }
+
+func TestALateReadDoesNotExcuseACopyThatWasStoredWithinTheWindow(t *testing.T) {
+	const retried script = `
+		0    h  phase boot
+		100  p1 attempt 1
+		110  p1 unknown 1
+		1000 p1 attempt 1
+		1100 p1 ack 1
+		9000 o1 consume p1-1 @1
+		9001 o1 consume p1-1 @2`
+	pause := []string{"+ 90 h fault pause broker-1 effective 1", "+ 8000 h fault pause broker-1 ended 1"}
+	for name, c := range map[string]struct {
+		edits []string
+		fails bool
+	}{
+		"without a fault":                    {nil, true},
+		"a paused broker held the first try": {pause, false},
+	} {
+		cfg := testConfig()
+		cfg.Idempotent, cfg.Duplication = true, Duplication{KeyWindow: int64(5 * time.Second)}
+		v := verdictOf(t, cfg, retried.edit(t, c.edits...).events(t))
+		if (v.property(t, DeliveryGuarantee).Status == Fail) != c.fails {
+			t.Errorf("%s: want a failure: %t\n%s", name, c.fails, explain(v))
+		}
+	}
+}

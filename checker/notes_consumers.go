@@ -86,7 +86,7 @@ func (c *Checker) progress(e *history.Event) error {
 		s.grant(reassignment, e.T, e.T)
 		c.exclusive.begins(s, by, place, e)
 		c.polling.begins(by, place)
-		c.committing.begins(s, place, e)
+		c.committing.begins(s, by, place, e)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ func declareOrderByKey() declaration {
 			Slug: OrderByKey, Class: Safety,
 			Statement:  "messages with one key share a partition, and one that was acked before another was sent has its first delivery first, whichever consumers of an ordered channel or a consumer group get them",
 			Needs:      "an ordered channel, or a channel of a workload with workload.keys, must deliver two messages with the same key",
-			Exemptions: "redeliveries are not compared; under a limit on attempts, a fault may bring back an earlier message that had become a dead letter; with workload.keys, the exemptions of message-ordering apply, and with at-most-once delivery, a consumer that a fault has held up may be overtaken by another",
+			Exemptions: "redeliveries are not compared; under a limit on attempts, a fault may bring back an earlier message that had become a dead letter; with workload.keys, the exemptions of message-ordering apply, and with at-most-once delivery, a consumer that a fault has held up may be overtaken by another with one message of each partition",
 			Headline:   "Messages with one key were not delivered in order",
 		},
 		causes: []Cause{
@@ -43,6 +43,14 @@ type keyOrder struct {
 	lanes map[keyLane]*laneOrder
 	homes map[uint64]*keyHome // By key.
 	pairs int64
+
+	excusedAt   map[partitionOwner]int64 // The time of the latest delivery that was committed ahead.
+	ignoresKeys bool                     // The keys were optional, and one has been in two partitions.
+}
+
+type partitionOwner struct {
+	groupLog
+	by *consumer
 }
 
 // keyLane identifies the messages with one key in one partition, as one channel gets them.
@@ -69,15 +77,16 @@ func (p *keyOrder) firstConsume(m *message, s *stream, by *consumer, conn *conne
 		return
 	}
 	key := m.counter % uint64(r.cfg.Keys)
-	if place, isLog := r.placeOf(s.topic, e.Pos); isLog && !r.cfg.OptionalKeys {
+	if place, isLog := r.placeOf(s.topic, e.Pos); isLog {
 		p.checkHome(key, m, place, e)
 	}
-	lane := p.laneOf(keyLane{groupLog{s.index, r.partition(s, e.Pos)}, key})
+	partition := groupLog{s.index, r.partition(s, e.Pos)}
+	lane := p.laneOf(keyLane{partition, key})
 	previous := lane.reader
 	lane.reader = by
 	isOvertaken := m.acked > 0 && m.ackedAt < lane.attempted
-	if r.cfg.AtMostOnce && isOvertaken && previous != by && p.rule.excuse(by.onLink(anyBroker, m.firstAttempt(), stalled|networkFault)) {
-		lane.reader = previous // It had committed the message, so the next owner began after it.
+	if r.cfg.AtMostOnce && isOvertaken && previous != by && p.excuseCommittedAhead(m, by, partition, e.T) {
+		lane.reader = previous
 		return
 	}
 	before := p.rule.checked
@@ -85,6 +94,20 @@ func (p *keyOrder) firstConsume(m *message, s *stream, by *consumer, conn *conne
 	if previous != nil {
 		p.pairs += p.rule.checked - before
 	}
+}
+
+// excuseCommittedAhead excuses a consumer that was held up after it had committed m, so that the next owner
+// began after it. It commits only one message of a partition ahead, so another needs another fault.
+func (p *keyOrder) excuseCommittedAhead(m *message, by *consumer, partition groupLog, now int64) bool {
+	owner := partitionOwner{partition, by}
+	if !p.rule.excuse(by.onLink(anyBroker, max(m.firstAttempt(), p.excusedAt[owner]), stalled|networkFault)) {
+		return false
+	}
+	if p.excusedAt == nil {
+		p.excusedAt = map[partitionOwner]int64{}
+	}
+	p.excusedAt[owner] = now
+	return true
 }
 
 func (p *keyOrder) laneOf(id keyLane) *laneOrder {
@@ -106,6 +129,8 @@ func (p *keyOrder) checkHome(key uint64, m *message, place place, e *history.Eve
 	switch {
 	case home == nil:
 		p.homes[key] = &keyHome{log: place.log, first: m.messageID}
+	case home.log != place.log && p.rule.run.cfg.OptionalKeys:
+		p.ignoresKeys = true
 	case home.log != place.log && !home.isSplit:
 		home.isSplit = true
 		p.rule.add(newViolation(e, causeKeySplit, "%s was delivered from partition %s at %s, but %s, which also has the key key-%d, from partition %s",
@@ -116,7 +141,10 @@ func (p *keyOrder) checkHome(key uint64, m *message, place place, e *history.Eve
 func (p *keyOrder) result() rawResult {
 	j := rawResult{findings: p.rule.clone(), checked: p.pairs, exposure: counts{"pairs-checked": p.pairs}}
 	p.rule.addSuspects(&j.findings)
-	if p.pairs == 0 {
+	switch {
+	case p.ignoresKeys:
+		j.missing = append(j.missing, "the client program did not send the keys; set workload.keys to require them")
+	case p.pairs == 0:
 		j.missing = append(j.missing, "no channel delivered two messages with one key")
 	}
 	return j

@@ -45,9 +45,11 @@ func TestEachKeyKeepsItsOrderAmongConsumers(t *testing.T) {
 		{"both were being sent at once", append([]string{"- 101 p1 ack 1 pos=0/0", "+ 125 p1 ack 1 pos=0/0"}, thirdIsFirst...), nil, Pass, ""},
 		{"a pause excuses nothing", holderIsPaused, nil, Fail, causeKeyOutOfOrder},
 		{"a paused consumer had committed first", append([]string{"+ 130 p1 attempt 5", "+ 131 p1 ack 5 pos=0/3", "+ 304 s2 consume p1-5 @0/3"}, holderIsPaused...), atMostOnce, Pass, ""},
+		{"but only one message of a partition", append([]string{"+ 130 p1 attempt 4", "+ 131 p1 ack 4 pos=0/3", "+ 191 s2 consume p1-4 @0/3", "+ 205 s1 consume p1-2 @0/1"}, holderIsPaused...), atMostOnce, Fail, causeKeyOutOfOrder},
 		{"at most once without a fault", thirdIsFirst, func(c *Config) { c.AtMostOnce = true }, Fail, causeKeyOutOfOrder},
 		{"a key in two partitions", split, nil, Fail, causeKeySplit},
 		{"a program that ignores the keys", split, func(c *Config) { c.OptionalKeys = true }, Inconclusive, ""},
+		{"even if some messages share a partition", append([]string{"+ 130 p1 attempt 4", "+ 131 p1 ack 4 pos=0/2", "+ 304 s2 consume p1-4 @0/2"}, split...), func(c *Config) { c.OptionalKeys = true }, Inconclusive, ""},
 		{"no keys", thirdIsFirst, func(c *Config) { c.Keys = 0 }, NotApplicable, ""},
 	} {
 		cfg := logConfig()

@@ -84,6 +84,8 @@ func TestOnlyAConsumerThatWasHeldUpMayReportAnOldCommit(t *testing.T) {
 		"without a fault":                 {"", 1},
 		"after a pause":                   {paused, 0},
 		"after a pause that was over":     {strings.Replace(paused, "6000", "200", 1), 1},
+		"a commit below its own last one": {paused + "6002 s1 committed @0/0", 1},
+		"a commit after the handover":     {paused + "120 p1 attempt 3\n121 p1 ack 3 pos=0/2\n5003 s2 consume p1-3 @0/2\n5004 s2 committed @0/3\n6002 s1 committed @0/2", 1},
 		"the offset has really gone back": {paused + "7000 s2 assigned @0/1 try=3", 1},
 	} {
 		v := verdictOf(t, logConfig(), script(overtaken+c.lines).events(t))

@@ -6,7 +6,7 @@ import "pestle/faults"
 func leaderReturn() Hazard {
 	return Hazard{
 		Name:    "leader-return",
-		Means:   "a broker that has missed at least 32 publishes leads again and serves, and a send from that time that got no answer is then made again",
+		Means:   "a broker that has missed at least 32 publishes leads again and serves; a client that can send IDs then repeats a send from that time that got no answer",
 		Finds:   "a returning leader that acts on what it knew before",
 		Example: "episodes: [{impairment: stale-leader, error: cut-off, blow: none, again: leads}], with one producer for each broker",
 

@@ -25,7 +25,7 @@ const (
 )
 
 // latencies records which rows of the plot have a message, as one bit for each row. Its key is the time
-// bucket of the message's first try, at the finest resolution.
+// bucket of the time at which the message was due, at the finest resolution.
 type latencies map[int64]uint64
 
 func (l latencies) add(firstTry, took int64) {
@@ -53,7 +53,7 @@ type level struct{ Y, Name string }
 
 func newClientPlots(s scale, x *Extract, t timeline, f *figures.Figures) *clientPlots {
 	p := &clientPlots{Cells: s.cells, Kinds: t.Kinds, Throughput: throughputChart(s, x)}
-	p.Label = fmt.Sprintf("latency from the first try over time: %s; %s given up", f.Latency, format.Counted(f.Abandoned, "message"))
+	p.Label = fmt.Sprintf("latency over time, from when each message was due: %s; %s given up", f.Latency, format.Counted(f.Abandoned, "message"))
 	for _, l := range t.Lanes {
 		p.Faults = append(p.Faults, l.Marks...)
 	}

@@ -14,7 +14,7 @@ import (
 // This file connects a run with its figures.
 
 func newMeter(plan scenarios.Plan) *figures.Meter {
-	config := figures.Config{Brokers: plan.Target.Size(), Tries: plan.Workload.Tries, Intervals: map[string]int64{}, MsgTimeout: plan.Workload.MsgTimeout, SetsRate: plan.SetsRate()}
+	config := figures.Config{Brokers: plan.Target.Size(), Tries: plan.Workload.Tries, Recovery: plan.Phases.Recovery, Intervals: map[string]int64{}, MsgTimeout: plan.Workload.MsgTimeout, SetsRate: plan.SetsRate()}
 	for _, c := range plan.Workload.Consumers {
 		config.Consumers = append(config.Consumers, figures.Consumer{Name: c.Name, Channel: c.Channel, InFlight: c.InFlight})
 	}

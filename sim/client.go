@@ -75,7 +75,7 @@ func (c *client) boot(now int64) {
 	c.mailbox, c.first, c.busy, c.done = nil, 0, false, false
 	var brokers []workload.Broker
 	c.links = nil
-	for _, b := range c.shuffledBrokers() {
+	for _, b := range c.preferredBrokers() {
 		c.links = append(c.links, uplink{broker: b})
 		brokers = append(brokers, workload.Broker{Name: b.name})
 	}
@@ -284,6 +284,17 @@ func (c *client) shuffledBrokers() []*broker {
 		list[i], list[j] = list[j], list[i]
 	}
 	return list
+}
+
+// preferredBrokers returns the brokers in the order in which the client tries them. An episode needs
+// each producer at a broker of its own, as a real process begins.
+func (c *client) preferredBrokers() []*broker {
+	number, err := workload.ProducerNumber(c.name)
+	if err != nil || len(c.plan.Episodes) == 0 {
+		return c.shuffledBrokers()
+	}
+	first := (number - 1) % len(c.brokers)
+	return slices.Concat(c.brokers[first:], c.brokers[:first])
 }
 
 func (c *client) gone(int64, bool) { c.machine, c.nsq = nil, nil }

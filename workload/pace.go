@@ -7,8 +7,8 @@ import "pestle/history"
 const (
 	// mostPostponed bounds the messages whose retry one EvPostpone keeps back.
 	mostPostponed = 8
-	// longestPostponement is the time after which such a retry is made without EvResume, in ns. It is
-	// well within the time for which a broker remembers an ID.
+	// longestPostponement is the time after which such a retry is made without EvResume, in ns. It
+	// outlasts a slow repair, although some brokers remember an ID for less.
 	longestPostponement = 50_000_000_000
 )
 

@@ -153,9 +153,20 @@ func (g *evaluator) checkLimit(t Target, l Limit, of []part) {
 		g.addResult(l.Rule, reports.Inconclusive, l.At, subject, worst.Command, "in an inconclusive run, %s (limit %s)", describeTiming(worst), limit)
 	case conclusive == nil:
 		g.addResult(l.Rule, reports.Inconclusive, l.At, subject, worst.Command, "measured only in inconclusive runs")
+	case l.missesChannels(ofConclusive):
+		g.addResult(l.Rule, reports.Inconclusive, l.At, subject, "run a scenario in which one broker fails while a channel's consumers stay up",
+			"measured only for producers, because each channel also had a fault on a consumer")
 	default:
 		g.addResult(l.Rule, reports.Passed, l.At, subject, "", "%s (limit %s)", describeTiming(conclusive), limit)
 	}
+}
+
+// missesChannels reports whether the channels' waits were measured, but none in the scope of a recovery limit.
+func (l Limit) missesChannels(timings []result.Timing) bool {
+	hasChannels := func(scope figures.Scope) bool {
+		return slices.ContainsFunc(timings, func(t result.Timing) bool { return t.Measure == figures.ChannelWait && t.Scope == scope })
+	}
+	return l.Rule == ruleRecovery && l.Scope == figures.OneBroker && hasChannels(figures.Any) && !hasChannels(l.Scope)
 }
 
 func (l Limit) whyUnmeasured() (why, next string) {

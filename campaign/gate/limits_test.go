@@ -69,6 +69,7 @@ func TestEachScopeHasItsOwnLimit(t *testing.T) {
 		"a slow failover":                     {scoped, []figures.Timing{calm, waited(figures.OneBroker, 12e9), restart}, 1, "12.0 s for an acknowledgement after the fault kill of episode 4"},
 		"a slow broker":                       {scoped, []figures.Timing{slowCalm, failover, restart}, 1, "latency calm: the p99 latency without a fault was 80"},
 		"a channel that waits":                {scoped, []figures.Timing{calm, failover, restart, channel}, 1, "the channel billing waited"},
+		"no channel waited for one broker":    {"recovery: {one-broker: 10s}", []figures.Timing{failover, restart, channel}, 3, "measured only for producers"},
 		"a single value limits no channel":    {"recovery: 1m", []figures.Timing{restart, channel}, 0, "waited 23.0 s"},
 		"but every outage of a producer":      {"recovery: 10s", []figures.Timing{failover, restart}, 1, "waited 23.0 s"},
 		"a scope that no run had":             {scoped, []figures.Timing{calm, restart}, 1, "no message met faults that hit only one broker"},

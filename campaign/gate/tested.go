@@ -23,6 +23,7 @@ type Tested struct {
 	Faults    map[string]int64 `json:"faults,omitempty"`    // faults that took effect in them, by kind and role
 	Subject   subject.Subject  `json:"subject"`
 	Warnings  []string         `json:"warnings,omitempty"` // of the passed runs
+	Assumes   []string         `json:"assumes,omitempty"`  // the client settings to which the results apply, such as acks=all
 
 	Trials      int64 `json:"trials,omitempty"`       // of a sweep, without those of files.skip
 	TrialsTried int64 `json:"trials_tried,omitempty"` // those of them that have a result
@@ -61,6 +62,7 @@ func (g *evaluator) listTested() (list []Tested) {
 					t.Warnings = append(t.Warnings, line)
 				}
 			}
+			t.Assumes = slices.Compact(slices.Sorted(slices.Values(slices.Concat(t.Assumes, s.Assumes))))
 			for name, times := range s.evidence.FaultsByRole {
 				t.Faults[name] += times
 			}
@@ -134,7 +136,17 @@ func (d Decision) warnings() (list []string) {
 	return list
 }
 
-// printTested prints what was tested and what was not, in at most five lines, and the warnings of passed runs.
+// assumes returns the client settings to which the results apply, or "".
+func (d Decision) assumes() string {
+	var all []string
+	for _, t := range d.Tested {
+		all = append(all, t.Assumes...)
+	}
+	slices.Sort(all)
+	return strings.Join(slices.Compact(all), "; ")
+}
+
+// printTested prints what was tested and what was not, in at most six lines, and the warnings of passed runs.
 func printTested(b *strings.Builder, d Decision) {
 	const shown = 3
 	var tested, gaps []string
@@ -150,7 +162,7 @@ func printTested(b *strings.Builder, d Decision) {
 		}
 		gaps = append(gaps, g.Name)
 	}
-	for _, line := range [][2]string{{"Policy: ", d.DefaultPolicy}, {"Tested: ", strings.Join(tested, "; ")}, {"Hazards tested: ", d.testedHazards()}, {"Not tested: ", strings.Join(gaps, ", ")}, {"", d.untested().Caveat()}} {
+	for _, line := range [][2]string{{"Policy: ", d.DefaultPolicy}, {"Tested: ", strings.Join(tested, "; ")}, {"Assumes: ", d.assumes()}, {"Hazards tested: ", d.testedHazards()}, {"Not tested: ", strings.Join(gaps, ", ")}, {"", d.untested().Caveat()}} {
 		if line[1] != "" {
 			fmt.Fprintf(b, "%s%s\n", line[0], format.Printable(line[1]))
 		}
@@ -171,6 +183,9 @@ func markdownTested(b *strings.Builder, d Decision) {
 	for _, t := range d.Tested {
 		fmt.Fprintf(b, "| %s | %s | %s | %s | %s |\n", page.MarkdownCell(t.Subject.String()), page.MarkdownCell(t.Scenario+" in "+t.World),
 			page.MarkdownCell(t.Subject.Configuration()), page.MarkdownCodeCell(t.Flags()), t.runsCell())
+	}
+	if clients := d.assumes(); clients != "" {
+		fmt.Fprintf(b, "\n**Assumes:** %s\n", page.MarkdownCell(clients))
 	}
 	if hazards := d.testedHazards(); hazards != "" {
 		fmt.Fprintf(b, "\n**Hazards tested:** %s\n", page.MarkdownCell(hazards))

@@ -30,6 +30,7 @@ type consumer struct {
 
 type channel struct {
 	name      string
+	index     int
 	bit       uint64
 	consumers []*consumer
 	isPaused  bool
@@ -39,6 +40,9 @@ type channel struct {
 	idle         periods // when nobody asked
 	lastDelivery int64
 	gap          period // the longest counted time between two deliveries, since the latest first delivery
+
+	promptTime int64 // the time for which it was asked, and had no backlog
+	partitions lastServed[int64]
 }
 
 // undelivered is a message that some channel has yet to deliver.
@@ -46,6 +50,8 @@ type undelivered struct {
 	deferral int64
 	readyAt  int64  // from when a channel can deliver it; never before its acknowledgement
 	lacking  uint64 // the bits of those channels
+
+	promptTimes []int64 // those of the channels at its acknowledgement, if that names a partition
 }
 
 type channels struct {
@@ -61,7 +67,7 @@ func newChannels(config Config) channels {
 	for _, planned := range config.Consumers {
 		of := c.named(planned.Channel)
 		if of == nil {
-			of = &channel{name: planned.Channel, bit: 1 << len(c.list)}
+			of = &channel{name: planned.Channel, index: len(c.list), bit: 1 << len(c.list), partitions: lastServed[int64]{}}
 			c.list = append(c.list, of)
 		}
 		by := &consumer{Consumer: planned, of: of, isServable: true}
@@ -86,8 +92,13 @@ func (c *channels) sent(id string, e *history.Event) {
 }
 
 func (c *channels) acked(e *history.Event) {
-	if m := c.messages[e.ID]; m != nil {
-		m.readyAt = min(m.readyAt, e.T+m.deferral)
+	m := c.messages[e.ID]
+	if m == nil || m.readyAt != never {
+		return
+	}
+	m.readyAt = e.T + m.deferral
+	if partitionOf(e) != "" {
+		m.promptTimes = c.promptTimes()
 	}
 }
 
@@ -123,8 +134,7 @@ func (c *channels) fault(e *history.Event) {
 	}
 }
 
-// delivered handles a delivery. It returns the channel and the time for which that has waited, if the
-// delivery proves a wait.
+// delivered handles a delivery. For a first one, it returns the channel and the time for which that has waited.
 func (c *channels) delivered(e *history.Event) (ch *channel, wait period, counted int64) {
 	by := c.consumers[e.Src]
 	if by == nil {
@@ -138,7 +148,7 @@ func (c *channels) delivered(e *history.Event) (ch *channel, wait period, counte
 	m := c.messages[e.ID]
 	if m == nil || m.lacking&ch.bit == 0 {
 		ch.gap = ch.longerOf(ch.gap, latest)
-		return ch, period{}, 0
+		return nil, period{}, 0
 	}
 	m.lacking &^= ch.bit
 	if m.lacking == 0 {
@@ -146,6 +156,9 @@ func (c *channels) delivered(e *history.Event) (ch *channel, wait period, counte
 	}
 	wait = ch.longerOf(period{max(ch.gap.from, m.readyAt), ch.gap.to}, period{max(latest.from, m.readyAt), latest.to})
 	counted = ch.idle.outside(wait)
+	if ofPartition := ch.partitionWait(m, e, ch.idle.outside(latest)); ofPartition > counted {
+		wait, counted = period{e.T - ofPartition, e.T}, ofPartition
+	}
 	ch.gap = period{}
 	ch.idle.dropBefore(e.T)
 	return ch, wait, counted
@@ -231,7 +244,7 @@ func (c *channels) consumerNote(by *consumer, e *history.Event) {
 // consume records the wait that a delivery ends.
 func (m *Meter) consume(e *history.Event) {
 	ch, wait, counted := m.channels.delivered(e)
-	if counted == 0 || len(m.faults) == 0 {
+	if ch == nil || len(m.faults) == 0 {
 		return
 	}
 	after := m.faultBefore(wait.to - counted + overdueAfter)

@@ -97,7 +97,8 @@ func (m *Meter) recordLoad(o *outcome, isMissed, isStarved bool) {
 }
 
 // metFault reports whether a message was open during a fault or before its producer and the brokers had
-// recovered from one, or had a failed try after one.
+// recovered from one, or had a failed try soon after one.
 func (m *Meter) metFault(sent *message) bool {
-	return sent.metFault || len(m.faults) > sent.faultsBefore || sent.hadChance && len(m.faults) > 0
+	failedSoonAfter := sent.hadChance && len(m.faults) > 0 && sent.firstAt < m.lastFault+m.config.Recovery
+	return sent.metFault || len(m.faults) > sent.faultsBefore || failedSoonAfter
 }

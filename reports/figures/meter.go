@@ -17,6 +17,7 @@ type Config struct {
 	Brokers   int              // number of brokers at the start; 0 if the producers call an application
 	Tries     int              // most tries of a message; 0 if unknown
 	Intervals map[string]int64 // time between the new messages of each producer that keeps a pace, in ns
+	Recovery  int64            // how long a fault may cause failed tries after its end, in ns
 	SetsRate  bool             // the scenario asks for that pace, so Figures.Load is measured
 
 	Consumers  []Consumer // on at most 64 channels
@@ -58,6 +59,7 @@ type Meter struct {
 	unacked   int // index of the first fault that has no FirstAck
 
 	now, firstTry, lastAck int64
+	lastFault              int64 // when a fault last began or ended
 	draining               bool
 
 	longest    Figures // only its outages are set
@@ -148,7 +150,7 @@ func (m *Meter) producer(name string) *producer {
 		}
 		name = strings.Clone(name)
 		p = &producer{name: name, interval: m.config.Intervals[name], service: m.cluster.services()(name), now: m.now, recovered: true,
-			open: map[string]*message{}, postponed: map[string]*message{}, calmSince: never}
+			open: map[string]*message{}, postponed: map[string]*message{}, partitions: lastServed[clocks]{}, calmSince: never}
 		if len(m.faults) > 0 {
 			p.faultBegan(m.faults[len(m.faults)-1])
 		}
@@ -188,6 +190,7 @@ func (m *Meter) ack(e *history.Event) {
 	if sent := p.find(e.ID); sent != nil {
 		m.recordFirstAck(sent, e)
 		p.close(e.ID, sent)
+		m.endPartitionWait(p, sent, e)
 		m.recordMessage(p, sent, true, sent.counted > 0 || p.service != impossible)
 	}
 	p.recovered, p.calmSince = true, min(p.calmSince, e.T)
@@ -196,13 +199,16 @@ func (m *Meter) ack(e *history.Event) {
 
 func (m *Meter) endWait(p *producer) {
 	if p.asking {
-		p.outages(func(of *Fault, o Outage) {
-			of.keepLongest(o)
-			m.longest.keepLongest(&o)
-			m.recordWait(of, o, period{m.now - o.Wait, m.now})
-		})
+		p.outages(m.recordOutage)
 	}
 	p.beginWait()
+}
+
+// recordOutage adds a producer's wait that has just ended.
+func (m *Meter) recordOutage(after *Fault, o Outage) {
+	after.keepLongest(o)
+	m.longest.keepLongest(&o)
+	m.recordWait(after, o, period{m.now - o.Wait, m.now})
 }
 
 func (m *Meter) recordFirstAck(sent *message, e *history.Event) {
@@ -258,6 +264,7 @@ func (m *Meter) fault(e *history.Event) {
 	if e.Edge == history.EdgeEffective {
 		m.faultTookEffect(e)
 	}
+	m.lastFault = e.T
 	m.cluster.fault(e)
 	m.updateServices()
 	f := m.byRef[e.Ref]

@@ -49,7 +49,7 @@ func (s script) send(producer, counter int, outcome history.Kind, times ...int64
 }
 
 func (s script) measure(brokers int) (Figures, []Fault) {
-	m := NewMeter(Config{Brokers: brokers, Tries: 2, Intervals: map[string]int64{"producer-1": 100 * ms, "producer-2": 100 * ms},
+	m := NewMeter(Config{Brokers: brokers, Tries: 2, Recovery: 10_000 * ms, Intervals: map[string]int64{"producer-1": 100 * ms, "producer-2": 100 * ms},
 		SetsRate: true, Consumers: []Consumer{{Name: "consumer-c-1", Channel: "c", InFlight: 1}}})
 	for _, e := range slices.SortedStableFunc(slices.Values(s), func(a, b history.Event) int { return int(a.T/ms - b.T/ms) }) {
 		m.Observe(&e)

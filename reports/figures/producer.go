@@ -60,6 +60,8 @@ type producer struct {
 	heldBack  int                 // number of the open messages that are
 	postponed map[string]*message // the messages that are not open while Pestle keeps back their retry
 
+	partitions lastServed[clocks]
+
 	unserved    periods // when the clock counted stood still, unless the producer had nothing to send
 	calmSince   int64   // see schedule; never until the first acknowledgement of its process
 	pausedUntil int64   // the end of the latest fault that froze it; never while that lasts

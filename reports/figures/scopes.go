@@ -158,12 +158,7 @@ func (m *Meter) beginIncident() {
 // recordWait adds a wait of a producer or a channel that has followed a fault.
 func (m *Meter) recordWait(after *Fault, o Outage, over period) {
 	in := after.incident
-	readsChannel := func(client string) bool {
-		by := m.channels.consumers[client]
-		return by != nil && by.Channel == o.Channel
-	}
-	// A channel may have waited for the lease or the session of a consumer, and not for a broker.
-	if in != m.scopes.current() || slices.ContainsFunc(in.clients, readsChannel) {
+	if m.hasOtherCause(in, o) {
 		in = &m.scopes.mixed
 	}
 	waits := &in.producers
@@ -174,6 +169,26 @@ func (m *Meter) recordWait(after *Fault, o Outage, over period) {
 		kept := o
 		m.starvation.judge(over, func(isStarved bool) { waits.add(&kept, isStarved) })
 	}
+}
+
+// hasOtherCause reports whether a wait that began in an incident may be due to a later one, or to the lease
+// or the session of a consumer.
+func (m *Meter) hasOtherCause(began *incident, o Outage) bool {
+	readsChannel := func(client string) bool {
+		by := m.channels.consumers[client]
+		return by != nil && by.Channel == o.Channel
+	}
+	for _, x := range slices.Backward(m.scopes.incidents) {
+		switch {
+		case slices.ContainsFunc(x.clients, readsChannel):
+			return true
+		case x == began:
+			return false
+		case x.struck || slices.Contains(x.clients, o.Producer):
+			return true
+		}
+	}
+	return true
 }
 
 // result returns the timings of all scopes, and the latency in the scope Any.

@@ -21,9 +21,11 @@ func (s script) note(at int64, src, what string) script {
 }
 
 // starved adds the notes of a broker that lacks CPU in each second between two times.
-func (s script) starved(from, to int64) script {
+func (s script) starved(from, to int64) script { return s.starvedFor(700, from, to) }
+
+func (s script) starvedFor(each, from, to int64) script {
 	for at := from + 1000; at <= to; at += 1000 {
-		s = s.event(at, runnote.Line[history.Event](runnote.Starved{Broker: "broker-1", For: 700 * ms}))
+		s = s.event(at, runnote.Line[history.Event](runnote.Starved{Broker: "broker-1", For: each * ms}))
 	}
 	return s
 }
@@ -55,6 +57,8 @@ func TestLatencyCountsFromWhenAMessageWasDue(t *testing.T) {
 		"a stall counts for the messages that it kept from being sent": {3, fast.send(1, 2, history.Ack, 1050, 4050).late(3, 1150, 4050, 4051, 29), 2801, "calm 2801"},
 		"left-out time stays left out":                                 {1, warm.fault(1, "kill", "broker-1", "", 1000, 5000).send(1, 2, history.Ack, 1050, 5200).late(3, 1150, 5200, 5210, 40), 4150, "one-broker 210, any 210"},
 		"a producer that Pestle pauses":                                {3, warm.fault(1, "pause", "producer-1", "", 1000, 5000).late(2, 1050, 5001, 5003, 39), 2, "any 2"},
+		"a timeout long after a fault": {3, warm.fault(1, "kill", "consumer-c-1", "", 1000, 1010).send(1, 2, history.Ack, 1050, 1051).
+			send(1, 3, history.Ack, 20_000, 21_000, 21_000, 21_050), 1050, "calm 1050, any 1"},
 		"a retry that Pestle keeps back": {3, warm.fault(1, "kill", "broker-1", "", 1000, 9900).
 			send(1, 2, history.Ack, 1050, 2050, 9000, 9005).event(2050, postponed), 1005, "one-broker 1005, any 1005"},
 	} {
@@ -111,6 +115,7 @@ func TestAnOutageCountsForOneBrokerOnlyIfItsIncidentHitNoOther(t *testing.T) {
 		"and on no broker":                     {stalled.fault(1, "kill", "consumer-c-1", "", 1000, 4000).fault(2, "pause", "producer-1", "", 1000, 1500), "any 1500"},
 		"a busy machine":                       {failover.starved(1000, 3000), "one-broker 1, one-broker 2000 starved, any 1, any 2000 starved"},
 		"a busy machine hides no other outage": {restart(failover, 6000).starved(6000, 15_000), "one-broker 2000, any 2000, any 9000 starved"},
+		"a quarter of each second without CPU": {restart(failover, 6000).starvedFor(260, 6000, 15_000), "one-broker 2000, any 9000"},
 		"a moment without CPU":                 {restart(failover, 6000).starved(6000, 8000), "one-broker 2000, any 9000"},
 	} {
 		f, _ := c.events.measure(3)
@@ -134,14 +139,15 @@ func TestAChannelWaitsOnlyWhileItHasMessagesAndAHealthyConsumerAsks(t *testing.T
 		events script
 		want   int64
 	}{
-		"from the acknowledgement":   {stalled, 6000},
-		"a redelivery hides nothing": {consume(stalled, 7990, 1, 7991), 5990},
-		"a consumer at its limit":    {consume(consume(base, 951, 1, 7000), 8000, 2, 8001), 1000},
-		"a consumer that holds":      {stalled.note(1500, reader, history.NoteHolding).note(6000, reader, history.NoteAnswering), 2000},
-		"a consumer that is dead":    {stalled.fault(2, "kill", reader, "", 1500, 4000).note(5000, reader, history.NoteStarted), 3000},
-		"no majority":                {stalled.fault(2, "kill", "broker-2", "", 3000, 7000), 2000},
-		"a paused topic":             {stalled.note(1500, "harness", history.NotePaused).note(7500, "harness", history.NoteResumed), 500},
-		"a lost message":             {consume(consume(base, 951, 1, 952).send(1, 3, history.Ack, 7990, 7995), 8000, 3, 8001), 5},
+		"from the acknowledgement":    {stalled, 6000},
+		"a redelivery hides nothing":  {consume(stalled, 7990, 1, 7991), 5990},
+		"a consumer at its limit":     {consume(consume(base, 951, 1, 7000), 8000, 2, 8001), 1000},
+		"a consumer that holds":       {stalled.note(1500, reader, history.NoteHolding).note(6000, reader, history.NoteAnswering), 2000},
+		"a consumer that is dead":     {stalled.fault(2, "kill", reader, "", 1500, 4000).note(5000, reader, history.NoteStarted), 3000},
+		"no majority":                 {stalled.fault(2, "kill", "broker-2", "", 3000, 7000), 2000},
+		"a paused topic":              {stalled.note(1500, "harness", history.NotePaused).note(7500, "harness", history.NoteResumed), 500},
+		"a later fault on a producer": {stalled.fault(1, "kill", "broker-1", "", 1000, 1500).broker(1600, history.NoteReady, "broker-1").fault(2, "pause", "producer-2", "", 4000, 4100), 6000},
+		"a lost message":              {consume(consume(base, 951, 1, 952).send(1, 3, history.Ack, 7990, 7995), 8000, 3, 8001), 5},
 	} {
 		f, _ := c.events.measure(3)
 		i := slices.IndexFunc(f.Timings, func(x Timing) bool { return x.Measure == ChannelWait && x.Scope == Any })

@@ -16,7 +16,8 @@ const (
 
 // starvation knows when a broker or a client lacked CPU time. It learns that late, so measurements wait here.
 type starvation struct {
-	lacking periods
+	lacking periods // as long as the waits for a CPU
+	samples periods // the samples that had such a wait at some unknown moment
 	waiting []measurement
 
 	harness  string // the source of the phases
@@ -37,14 +38,28 @@ func (s *starvation) observe(e *history.Event) {
 	}
 	if e.Src == s.harness {
 		if s.ticks && e.T-s.lastSign >= starvationSample { // the whole machine stood still
-			s.lacking.add(period{s.lastSign, e.T})
+			s.add(e.T, e.T-s.lastSign)
 		}
 		s.ticks, s.lastSign = s.ticks || e.What == history.NoteTick, e.T
 	}
 	if waited := waitForCPU(e); waited > 0 {
-		s.lacking.add(period{e.T - max(waited, starvationSample), e.T})
+		s.add(e.T, waited)
 	}
 	s.recordUntil(e.T - starvationLag)
+}
+
+func (s *starvation) add(now, waited int64) {
+	s.lacking.add(period{now - waited, now})
+	s.samples.add(period{now - max(waited, starvationSample), now})
+}
+
+// explains reports whether CPU time was lacking for half of a period, or may have been if that is short.
+func (s *starvation) explains(over period) bool {
+	lacking := s.lacking
+	if over.length() <= starvationSample {
+		lacking = s.samples
+	}
+	return 2*lacking.outside(over) < over.length()
 }
 
 // waitForCPU returns the wait that an event reports, or 0.
@@ -67,6 +82,6 @@ func (s *starvation) recordUntil(t int64) {
 	for len(s.waiting) > 0 && s.waiting[0].over.to <= t {
 		first := s.waiting[0]
 		s.waiting = s.waiting[1:]
-		first.record(2*s.lacking.outside(first.over) < first.over.length())
+		first.record(s.explains(first.over))
 	}
 }

@@ -110,6 +110,34 @@ func (o Outage) describeWait() string {
 	return text
 }
 
+// ScopeRow holds the worst times of one scope, for a table.
+type ScopeRow struct {
+	Scope                              Scope
+	ProducerWait, ChannelWait, Latency string
+}
+
+// ScopeRows returns a row for each scope in which something was measured.
+func (f Figures) ScopeRows() (rows []ScopeRow) {
+	for _, t := range f.Timings { // in a scope, a time without doubt comes before a longer one with it
+		if len(rows) == 0 || rows[len(rows)-1].Scope != t.Scope {
+			rows = append(rows, ScopeRow{Scope: t.Scope})
+		}
+		text := Span(t.Took)
+		if t.Starved {
+			text += ", while CPU time was lacking"
+		}
+		switch row := &rows[len(rows)-1]; t.Measure {
+		case ProducerWait:
+			row.ProducerWait = text
+		case ChannelWait:
+			row.ChannelWait = text
+		case P99Latency:
+			row.Latency = text
+		}
+	}
+	return rows
+}
+
 // Brief returns the wait and its producer, for a table of faults.
 func (o Outage) Brief() string {
 	text := format.Span(o.Wait) + " for " + o.Producer
