@@ -131,8 +131,8 @@ func (g *evaluator) checkLimit(t Target, l Limit, of []part) {
 		}
 		ofConclusive, ofAll = append(ofConclusive, timingsOf(s.evidence)...), append(ofAll, all...)
 	}
-	worst, conclusive := l.longest(ofAll), l.longest(ofConclusive)
-	proven := l.longest(slices.DeleteFunc(slices.Clone(ofConclusive), func(t result.Timing) bool { return t.Starved }))
+	worst, conclusive := l.longest(withoutNeedlessBounds(ofAll)), l.longest(withoutNeedlessBounds(slices.Clone(ofConclusive)))
+	proven := l.longest(slices.DeleteFunc(slices.Clone(ofConclusive), func(t result.Timing) bool { return t.Starved || t.AtMost }))
 	subject, limit := t.Kind+" "+l.Rule, format.Span(l.Most)
 	if l.Scope != "" {
 		subject += " " + string(l.Scope)
@@ -146,6 +146,9 @@ func (g *evaluator) checkLimit(t Target, l Limit, of []part) {
 	case worst == nil:
 		why, next := l.whyUnmeasured()
 		g.addResult(ruleEvaluated, reports.Failed, l.At, subject, next, "not measured: %s", why)
+	case worst.Took > l.Most && worst.AtMost:
+		g.addResult(l.Rule, reports.Inconclusive, l.At, subject, "run a scenario in which one broker fails while a channel's consumers stay up",
+			"%s (limit %s), but a fault on one of its consumers may explain that", describeTiming(worst), limit)
 	case worst.Took > l.Most && worst.Starved:
 		g.addResult(l.Rule, reports.Inconclusive, l.At, subject, "run the campaign in a new directory, on a less loaded machine or with a lower --parallel",
 			"%s (limit %s), but a broker or a client lacked CPU for much of that time", describeTiming(worst), limit)
@@ -153,20 +156,20 @@ func (g *evaluator) checkLimit(t Target, l Limit, of []part) {
 		g.addResult(l.Rule, reports.Inconclusive, l.At, subject, worst.Command, "in an inconclusive run, %s (limit %s)", describeTiming(worst), limit)
 	case conclusive == nil:
 		g.addResult(l.Rule, reports.Inconclusive, l.At, subject, worst.Command, "measured only in inconclusive runs")
-	case l.missesChannels(ofConclusive):
-		g.addResult(l.Rule, reports.Inconclusive, l.At, subject, "run a scenario in which one broker fails while a channel's consumers stay up",
-			"measured only for producers, because each channel also had a fault on a consumer")
 	default:
 		g.addResult(l.Rule, reports.Passed, l.At, subject, "", "%s (limit %s)", describeTiming(conclusive), limit)
 	}
 }
 
-// missesChannels reports whether the channels' waits were measured, but none in the scope of a recovery limit.
-func (l Limit) missesChannels(timings []result.Timing) bool {
-	hasChannels := func(scope figures.Scope) bool {
-		return slices.ContainsFunc(timings, func(t result.Timing) bool { return t.Measure == figures.ChannelWait && t.Scope == scope })
+// withoutNeedlessBounds removes the upper bounds of a channel's wait, if that wait was also measured exactly.
+func withoutNeedlessBounds(timings []result.Timing) []result.Timing {
+	isExact := func(t result.Timing) bool {
+		return t.Measure == figures.ChannelWait && t.Scope == figures.OneBroker && !t.AtMost
 	}
-	return l.Rule == ruleRecovery && l.Scope == figures.OneBroker && hasChannels(figures.Any) && !hasChannels(l.Scope)
+	if !slices.ContainsFunc(timings, isExact) {
+		return timings
+	}
+	return slices.DeleteFunc(timings, func(t result.Timing) bool { return t.AtMost })
 }
 
 func (l Limit) whyUnmeasured() (why, next string) {

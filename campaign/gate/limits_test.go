@@ -59,6 +59,8 @@ func TestEachScopeHasItsOwnLimit(t *testing.T) {
 		starved  = waited(figures.OneBroker, 40e9)
 	)
 	starved.Starved = true
+	bound := figures.Timing{Measure: figures.ChannelWait, Scope: figures.OneBroker, Took: 45e9, Outage: channel.Outage, AtMost: true}
+	exact := figures.Timing{Measure: figures.ChannelWait, Scope: figures.OneBroker, Took: 1e9, Outage: channel.Outage}
 	for name, c := range map[string]struct {
 		limits  string
 		timings []figures.Timing
@@ -69,7 +71,9 @@ func TestEachScopeHasItsOwnLimit(t *testing.T) {
 		"a slow failover":                     {scoped, []figures.Timing{calm, waited(figures.OneBroker, 12e9), restart}, 1, "12.0 s for an acknowledgement after the fault kill of episode 4"},
 		"a slow broker":                       {scoped, []figures.Timing{slowCalm, failover, restart}, 1, "latency calm: the p99 latency without a fault was 80"},
 		"a channel that waits":                {scoped, []figures.Timing{calm, failover, restart, channel}, 1, "the channel billing waited"},
-		"no channel waited for one broker":    {"recovery: {one-broker: 10s}", []figures.Timing{failover, restart, channel}, 3, "measured only for producers"},
+		"a bound above the limit":             {"recovery: {one-broker: 10s}", []figures.Timing{failover, bound}, 3, "a fault on one of its consumers"},
+		"a bound within the limit":            {"recovery: {one-broker: 1m}", []figures.Timing{failover, bound}, 0, "billing waited 45.0 s"},
+		"a bound beside an exact wait":        {"recovery: {one-broker: 10s}", []figures.Timing{failover, bound, exact}, 0, "waited 6.00 s"},
 		"a single value limits no channel":    {"recovery: 1m", []figures.Timing{restart, channel}, 0, "waited 23.0 s"},
 		"but every outage of a producer":      {"recovery: 10s", []figures.Timing{failover, restart}, 1, "waited 23.0 s"},
 		"a scope that no run had":             {scoped, []figures.Timing{calm, restart}, 1, "no message met faults that hit only one broker"},

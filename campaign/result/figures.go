@@ -44,7 +44,9 @@ type Timing struct {
 // addTimings keeps those timings of a run that are the worst of their kind.
 func (s *summary) addTimings(to *Scenario, r *Record) {
 	for _, t := range r.Figures.Timings {
-		i := slices.IndexFunc(to.Timings, func(o Timing) bool { return o.Measure == t.Measure && o.Scope == t.Scope && o.Starved == t.Starved })
+		i := slices.IndexFunc(to.Timings, func(o Timing) bool {
+			return o.Measure == t.Measure && o.Scope == t.Scope && o.Starved == t.Starved && o.AtMost == t.AtMost
+		})
 		switch {
 		case i < 0:
 			to.Timings = append(to.Timings, Timing{t, s.reproduce(r)})

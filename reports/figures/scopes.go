@@ -35,6 +35,7 @@ type Timing struct {
 	Scope   Scope   `json:"scope"`             // calm, one-broker or any
 	Took    int64   `json:"took"`              // the counted time, in ns; 9007199254740991 for a message that was given up
 	Starved bool    `json:"starved,omitempty"` // whether a lack of CPU may explain it; the worst time without that doubt has an entry of its own
+	AtMost  bool    `json:"at_most,omitempty"` // whether it is only an upper bound for the scope, because a fault on one of the channel's consumers may explain it
 
 	Outage   *Outage `json:"outage,omitempty"`   // the wait, for a measure of waits
 	Messages int64   `json:"messages,omitempty"` // for a latency, the number of the messages that count
@@ -48,6 +49,9 @@ type incident struct {
 	struck  bool     // one of its faults has hit a broker
 	brokers []string // the brokers that each such fault has hit
 	clients []string // the clients that its other faults have hit
+
+	// The waits of the channels that had a fault on a consumer. They may have waited for its lease or its session.
+	besideConsumers longestWaits
 }
 
 // hit handles a fault that has taken effect on a process or a link. An episode also ends clients, to
@@ -157,12 +161,12 @@ func (m *Meter) beginIncident() {
 
 // recordWait adds a wait of a producer or a channel that has followed a fault.
 func (m *Meter) recordWait(after *Fault, o Outage, over period) {
-	in := after.incident
-	if m.hasOtherCause(in, o) {
-		in = &m.scopes.mixed
-	}
+	in, hitsConsumer := m.incidentOf(after, o)
 	waits := &in.producers
-	if o.Channel != "" {
+	switch {
+	case hitsConsumer:
+		waits = &in.besideConsumers
+	case o.Channel != "":
 		waits = &in.channels
 	}
 	if waits.proven == nil || o.Counted > waits.proven.Counted {
@@ -171,35 +175,41 @@ func (m *Meter) recordWait(after *Fault, o Outage, over period) {
 	}
 }
 
-// hasOtherCause reports whether a wait that began in an incident may be due to a later one, or to the lease
-// or the session of a consumer.
-func (m *Meter) hasOtherCause(began *incident, o Outage) bool {
+// incidentOf returns the incident of a wait's fault, unless a later one may have prolonged the wait. It also
+// reports whether a consumer of the waiting channel has had a fault.
+func (m *Meter) incidentOf(after *Fault, o Outage) (in *incident, hitsConsumer bool) {
 	readsChannel := func(client string) bool {
 		by := m.channels.consumers[client]
 		return by != nil && by.Channel == o.Channel
 	}
 	for _, x := range slices.Backward(m.scopes.incidents) {
-		switch {
-		case slices.ContainsFunc(x.clients, readsChannel):
-			return true
-		case x == began:
-			return false
-		case x.struck || slices.Contains(x.clients, o.Producer):
-			return true
+		hitsConsumer = hitsConsumer || slices.ContainsFunc(x.clients, readsChannel)
+		if x == after.incident {
+			return x, hitsConsumer
+		}
+		if x.struck || slices.Contains(x.clients, o.Producer) {
+			break
 		}
 	}
-	return true
+	return &m.scopes.mixed, false
 }
 
 // result returns the timings of all scopes, and the latency in the scope Any.
 func (s *scopes) result() ([]Timing, Latency) {
 	var all, oneBroker times
+	var bound *Outage
 	all.merge(&s.mixed.times)
 	for _, x := range s.incidents {
 		all.merge(&x.times)
+		all.channels.merge(x.besideConsumers)
 		if len(x.brokers) > 0 {
 			oneBroker.merge(&x.times)
+			bound = longer(bound, x.besideConsumers.any)
 		}
 	}
-	return slices.Concat(s.calm.timings(Calm), oneBroker.timings(OneBroker), all.timings(Any)), all.latency.latency()
+	ofOne := oneBroker.timings(OneBroker)
+	if oneBroker.channels.any == nil && bound != nil {
+		ofOne = append(ofOne, Timing{Measure: ChannelWait, Scope: OneBroker, Took: bound.Counted, Outage: bound, AtMost: true})
+	}
+	return slices.Concat(s.calm.timings(Calm), ofOne, all.timings(Any)), all.latency.latency()
 }

@@ -1,6 +1,7 @@
 package figures
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,7 +36,7 @@ func describeTimings(f Figures, measure Measure) string {
 	var list []string
 	for _, t := range f.Timings {
 		if t.Measure == measure {
-			list = append(list, fmt.Sprint(t.Scope, " ", t.Took/ms, map[bool]string{true: " starved"}[t.Starved]))
+			list = append(list, fmt.Sprint(t.Scope, " ", t.Took/ms, map[bool]string{true: " starved"}[t.Starved], map[bool]string{true: " at most"}[t.AtMost]))
 		}
 	}
 	return strings.Join(list, ", ")
@@ -154,9 +155,9 @@ func TestAChannelWaitsOnlyWhileItHasMessagesAndAHealthyConsumerAsks(t *testing.T
 		if i < 0 || f.Timings[i].Took != c.want*ms || f.Timings[i].Outage.Channel != "c" {
 			t.Errorf("%s: got %q, want %d", name, describeTimings(f, ChannelWait), c.want)
 		}
-		blamesOneBroker := strings.Contains(describeTimings(f, ChannelWait), "one-broker")
-		if hasOtherFault := name == "a consumer that is dead" || name == "no majority"; blamesOneBroker == hasOtherFault {
-			t.Errorf("%s: the scopes are %q", name, describeTimings(f, ChannelWait))
+		want := map[string]string{"a consumer that is dead": "one-broker 3000 at most, any 3000", "no majority": "any 2000"}[name]
+		if got := describeTimings(f, ChannelWait); got != cmp.Or(want, fmt.Sprintf("one-broker %d, any %[1]d", c.want)) {
+			t.Errorf("%s: the scopes are %q", name, got)
 		}
 	}
 }

@@ -123,6 +123,9 @@ func (f Figures) ScopeRows() (rows []ScopeRow) {
 			rows = append(rows, ScopeRow{Scope: t.Scope})
 		}
 		text := Span(t.Took)
+		if t.AtMost {
+			text = "at most " + text
+		}
 		if t.Starved {
 			text += ", while CPU time was lacking"
 		}
