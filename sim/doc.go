@@ -40,8 +40,8 @@
 // run at a time. Each incarnation of a broker draws from its own stream.
 //
 // Package sim/invariant checks the cluster from outside: each broker after each of its
-// events, the durable disk contents periodically and at every exit, and the statistics once
-// a second. The first violation ends the run, except for a premature acknowledgement.
+// events, the durable disk contents periodically and at exits (watch_cost.go), and the statistics
+// once a second. The first violation ends the run, except for a premature acknowledgement.
 //
 // # Links between brokers
 //
