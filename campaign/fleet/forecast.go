@@ -25,6 +25,9 @@ func describeProgress(p driver.Progress) string {
 	if waiting := cmp.Or(p.Waiting, p.Wait.For); waiting != "" {
 		text += ", waiting for " + waiting
 	}
+	if p.Busy != "" { // a run may end before describeSmallMachine judges it
+		text += "; " + p.Busy
+	}
 	return text
 }
 
