@@ -94,3 +94,11 @@ func TestACampaignsEstimateFollowsItsRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestARunInProgressSaysThatItsBrokerLacksCPU(t *testing.T) {
+	p := driver.Progress{Busy: "broker-1 waited for a CPU for 12 of 20 s"}
+	p.Phase = history.PhaseChaos
+	if got := describeProgress(p); got != "chaos phase; "+p.Busy {
+		t.Errorf("the run is described as %q", got)
+	}
+}
