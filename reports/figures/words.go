@@ -127,7 +127,7 @@ func (f Figures) ScopeRows() (rows []ScopeRow) {
 			text = "at most " + text
 		}
 		if t.Starved {
-			text += ", while CPU time was lacking"
+			text += " (CPU short)"
 		}
 		switch row := &rows[len(rows)-1]; t.Measure {
 		case ProducerWait:
