@@ -63,7 +63,7 @@ type groupProgress struct {
 	committer   *consumer // The consumer that reported the latest commit, or nil.
 	committedAt int64
 
-	tenures map[*consumer]*tenure
+	tenures map[string]*tenure // By the name of the consumer.
 }
 
 // tenure holds the offsets that a consumer can have committed while it owned a partition.
@@ -76,7 +76,7 @@ const stillOwned = math.MaxUint64
 
 // mayHaveCommitted reports whether a consumer can have committed an offset before it lost the partition.
 func (g *groupProgress) mayHaveCommitted(by *consumer, offset uint64) bool {
-	t := g.tenures[by]
+	t := g.tenures[by.name]
 	return t == nil || t.from <= offset && offset <= t.upTo
 }
 
@@ -88,7 +88,7 @@ func (g *groupProgress) handOver(to *consumer, offset uint64) {
 			t.upTo = offset
 		}
 	}
-	g.tenures[to] = &tenure{from: offset, upTo: stillOwned}
+	g.tenures[to.name] = &tenure{from: offset, upTo: stillOwned}
 }
 
 func (p *commitMonotonic) of(s *stream, l *log) *groupProgress {
@@ -97,7 +97,7 @@ func (p *commitMonotonic) of(s *stream, l *log) *groupProgress {
 	}
 	g := p.groups[groupLog{s.index, l.index}]
 	if g == nil {
-		g = &groupProgress{tenures: map[*consumer]*tenure{}}
+		g = &groupProgress{tenures: map[string]*tenure{}}
 		p.groups[groupLog{s.index, l.index}] = g
 	}
 	return g
@@ -118,7 +118,7 @@ func (p *commitMonotonic) commits(s *stream, by *consumer, place place, e *histo
 	g := p.of(s, place.log)
 	isOvertaken := place.offset < g.committed && g.committer != nil && g.committer != by
 	isLateReport := isOvertaken && g.mayHaveCommitted(by, place.offset)
-	if t := g.tenures[by]; t != nil {
+	if t := g.tenures[by.name]; t != nil {
 		t.from = place.offset
 	}
 	if isLateReport && p.excuse(by.onLink(anyBroker, g.committedAt-noticeLag, stalled|networkFault)) {

@@ -50,7 +50,7 @@ type keyOrder struct {
 
 type partitionOwner struct {
 	groupLog
-	by *consumer
+	consumer string
 }
 
 // keyLane identifies the messages with one key in one partition, as one channel gets them.
@@ -99,7 +99,7 @@ func (p *keyOrder) firstConsume(m *message, s *stream, by *consumer, conn *conne
 // excuseCommittedAhead excuses a consumer that was held up after it had committed m, so that the next owner
 // began after it. It commits only one message of a partition ahead, so another needs another fault.
 func (p *keyOrder) excuseCommittedAhead(m *message, by *consumer, partition groupLog, now int64) bool {
-	owner := partitionOwner{partition, by}
+	owner := partitionOwner{partition, by.name}
 	if !p.rule.excuse(by.onLink(anyBroker, max(m.firstAttempt(), p.excusedAt[owner]), stalled|networkFault)) {
 		return false
 	}

@@ -22,6 +22,8 @@ const (
 )
 
 // initialCosts leaves the checks that are rare, or cheap with little data, unsampled in most runs.
+//
+//det:table never written
 var initialCosts = [costlyChecks]uint64{ofMajority: 2 << 20, ofRestart: 16 << 20, ofExit: 256 << 20, ofStart: 64 << 20, ofStates: 64 << 20}
 
 // checkCosts counts what the checks have read, in bytes.
