@@ -26,7 +26,7 @@ type Config struct {
 	Included   map[string]string `json:"included,omitempty"`   // The path of each further file, relative to the directory of Path, by its name in Files.
 	Overridden []Override        `json:"overridden,omitempty"` // The settings that the texts lack.
 	Notes      []string          `json:"notes,omitempty"`      // Sentences about what else differs from the owner's setup.
-	Unseen     string            `json:"unseen,omitempty"`     // What another file decides of the owner's topics, as a clause.
+	Unseen     string            `json:"unseen,omitempty"`     // Why the file does not show how the owner's topics are stored, or "".
 }
 
 // Override is a setting of a configuration file that Pestle replaces or leaves out.
