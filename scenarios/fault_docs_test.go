@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -27,37 +28,53 @@ func kindIndex() []byte {
 	return b.Bytes()
 }
 
-// kindSections renders the fault catalog as Markdown, one section per kind.
+// kindSections renders the fault catalog as Markdown, one section per kind. It leaves out what
+// the page says once for all kinds.
 func kindSections() []byte {
+	const everyWorld, everyRole = "sim, process, docker, vm", "broker, producer, consumer, application, service"
 	var b bytes.Buffer
 	for _, k := range faults.Kinds() {
-		fmt.Fprintf(&b, "\n### `%s`\n\n%s.\n\n", k.Kind, sentence(k.Does))
-		fmt.Fprintf(&b, "- **Imitates:** %s.\n- **Expected behaviour:** %s.\n", k.Imitates, k.Survives)
-		switch {
-		case k.Class == faults.OfOperation:
-			b.WriteString("- **Fault model:** it is an [operation](#operations).\n")
-		case k.Cluster && !k.Loses():
-			b.WriteString("- **Fault model:** only for clusters, and affects only traffic between brokers.\n")
-		case k.Cluster:
-			b.WriteString("- **Fault model:** only for clusters. Over a whole run, it may hit only a minority of the brokers.\n")
-		case k.Loses():
-			b.WriteString("- **Fault model:** it can destroy a broker's copy of a message, which limits [what can be required](#a-single-broker).\n")
-		case k.TakesAway:
-			b.WriteString("- **Fault model:** it takes a broker [away](#a-cluster).\n")
+		fmt.Fprintf(&b, "\n### `%s`\n\n%s. It imitates %s.\n\n", k.Kind, sentence(k.Does), k.Imitates)
+		fmt.Fprintf(&b, "Expected: %s.", k.Survives)
+		if k.Cluster {
+			b.WriteString(" Only for clusters.")
 		}
-		fmt.Fprintf(&b, "- **Worlds:** %s. **Targets:** %s.\n", strings.Join(k.Worlds, ", "), roleList(k.Roles))
-		b.WriteString("\n| parameter | value | meaning |\n|---|---|---|\n")
-		if k.MaxFor > 0 {
-			fmt.Fprintf(&b, "| `for` | duration or range, %s | %s |\n", forBounds(k), k.ForIs)
-		} else {
-			fmt.Fprintf(&b, "| `for` | none | %s |\n", k.ForIs)
+		if worlds := strings.Join(k.Worlds, ", "); worlds != everyWorld {
+			fmt.Fprintf(&b, " Worlds: %s.", worlds)
 		}
-		for _, p := range k.Params {
-			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", p.Name, paramValue(p), p.Is)
+		if roles := roleList(k.Roles); roles != everyRole {
+			fmt.Fprintf(&b, " Targets: %s.", roles)
+		}
+		b.WriteByte('\n')
+		if lines := paramLines(k); len(lines) > 0 {
+			fmt.Fprintf(&b, "\n- %s\n", strings.Join(lines, "\n- "))
 		}
 	}
 	b.WriteByte('\n')
 	return b.Bytes()
+}
+
+// paramLines describes the scenario keys of a kind, and only names those that many kinds share.
+func paramLines(k faults.Spec) (lines []string) {
+	isDuration := k.ForIs == "the duration of the fault" || strings.HasPrefix(k.ForIs, "the time until") ||
+		k.ForIs == "the time between the process's exit and its restart"
+	switch {
+	case k.MaxFor == 0:
+		lines = append(lines, "It takes no `for`.")
+	case !isDuration:
+		lines = append(lines, fmt.Sprintf("`for` (%s): %s", forBounds(k), k.ForIs))
+	}
+	for _, p := range k.Params {
+		isShared := p.Name == "peer" || strings.HasPrefix(p.Is, "with {messages}")
+		switch {
+		case noKey(p):
+		case isShared:
+			lines = append(lines, "`"+p.Name+"`")
+		default:
+			lines = append(lines, fmt.Sprintf("`%s`%s: %s", p.Name, paramValue(p), p.Is))
+		}
+	}
+	return lines
 }
 
 func sentence(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
@@ -73,50 +90,36 @@ func roleList(roles []faults.Role) string {
 // noKey reports whether a parameter has no scenario key, because it is derived or drawn.
 func noKey(p faults.Param) bool { return p.Name == "side" || p.Name == "among" }
 
+// paramValue returns the bounds of a parameter and whether it is optional, in parentheses.
 func paramValue(p faults.Param) string {
-	var value string
-	switch {
-	case noKey(p):
-		return "only in plans, not a scenario key"
-	case p.Name == "shape":
-		value = "see the [shapes](#shapes-of-a-partition)"
-	case p.Name == "program":
-		value = "a path"
-	case p.Name == "run", p.Name == "heal":
-		value = "a list of words"
-	case p.Name == "peer":
-		value = "written like `target`"
-	case p.Unit == faults.NoNumber:
-		value = "a word"
-	default:
-		value = formtest.Briefly(form.Key{Shape: shapeOf(p), Lo: p.Min, Hi: p.Max})
+	var notes []string
+	if p.Unit != faults.NoNumber {
+		value := formtest.Briefly(form.Key{Shape: shapeOf(p), Lo: p.Min, Hi: p.Max})
+		notes = append(notes, value[strings.LastIndex(value, " ")+1:])
 	}
 	if p.Optional {
-		value += "; optional"
+		notes = append(notes, "optional")
 	}
-	return value
+	if len(notes) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(notes, ", ") + ")"
 }
 
 func shapeTable() []byte {
 	var b bytes.Buffer
 	b.WriteString("\n| shape | what happens | `side` in the plan |\n|---|---|---|\n")
 	for _, f := range faults.Shapes() {
-		side := f.SideIs
-		if side == "" {
-			side = "none"
-		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", f.Shape, f.Does, side)
+		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", f.Shape, f.Does, cmp.Or(f.SideIs, "none"))
 	}
 	b.WriteByte('\n')
 	return b.Bytes()
 }
 
-func pointTable() []byte {
-	var b bytes.Buffer
-	b.WriteString("\n| point | passed when |\n|---|---|\n")
+func pointList() []byte {
+	var names []string
 	for _, p := range faults.Points() {
-		fmt.Fprintf(&b, "| `%s` | %s |\n", p.Name, p.When)
+		names = append(names, fmt.Sprintf("`%s`", p.Name))
 	}
-	b.WriteByte('\n')
-	return b.Bytes()
+	return []byte("\n" + strings.Join(names, ", ") + "\n\n")
 }

@@ -31,7 +31,7 @@ func TestGeneratedFaultsPage(t *testing.T) {
 	formtest.Same(t, *update, "../docs/reference/faults.md", func(old []byte) []byte {
 		old = formtest.Fill(t, old, "kinds", append(kindIndex(), kindSections()...))
 		old = formtest.Fill(t, old, "shapes", shapeTable())
-		return formtest.Fill(t, old, "points", pointTable())
+		return formtest.Fill(t, old, "points", pointList())
 	})
 }
 

@@ -23,7 +23,7 @@ func acceptKey() form.Key {
 	}
 	return form.Key{
 		Path: "targets[].accept", Shape: form.Choices, Choices: append(choices, services.SkippedParts()...),
-		About: "the gaps that do not block the gate, by the names that it prints: a hazard that was not tested; power-loss, which also covers the hazards that need root or that permission; changed-subject (the release, a program or the scenario has changed since the campaign); busy-machine (runs that are inconclusive for that reason do not count towards max_inconclusive); missed-rate (the producers reached less than 90 % of the scenario's rate); topics-unseen (your topics were neither seen nor described); file-points (a sweep has no result for some trials that files.skip does not leave out); and for a service step-faults (it got only timed faults), standard-budget (no seed has tried some standard faults), a part that standard.skip leaves out, or a promise without evidence: long-waits (the wait for a hung call was cut short), repeats-hidden (the listing cannot show a repeat) or unproven-promise (any other reason)",
+		About: "the gaps and untested hazards that do not block the gate, by the names that it prints; docs/reference/subject.md explains each",
 	}
 }
 

@@ -135,7 +135,7 @@ func Keys() form.Table {
 		{Path: "allowed[].owner", Shape: form.Text, Hi: 100, Required: true, About: "who is responsible for the fix"},
 		{Path: "allowed[].reason", Shape: form.Text, Hi: 2000, Required: true, About: "why the fix can wait"},
 		{Path: "allowed[].until", Shape: form.Text, Hi: 100, Required: true, About: "the last day on which the exception is valid, such as 2027-01-31; or the word fixed, which keeps the exception until the finding stops occurring"},
-		{Path: "allowed[].one_in", Shape: form.Number, Lo: 1, Hi: million, Default: "1", About: "expected rate of the finding, as one in this many runs; the gate fails if the finding occurs significantly more often or has stopped occurring. Without this key, it may occur at any rate, and counts as fixed only after enough clean runs for a rate of 1 in 100"},
+		{Path: "allowed[].one_in", Shape: form.Number, Lo: 1, Hi: million, About: "expected rate of the finding, as one in this many runs; the gate fails if the finding occurs significantly more often or has stopped occurring. Without this key, it may occur at any rate, and counts as fixed only after enough clean runs for a rate of 1 in 100"},
 	})
 }
 
@@ -229,7 +229,7 @@ func checkFingerprint(v form.Values, key string) error {
 func bindException(v form.Values, at string) (Exception, error) {
 	e := Exception{
 		At: v.Where[at], Lines: lines(v, at), Finding: v.Text(at + ".finding"), Scenario: v.Text(at + ".scenario"),
-		Owner: v.Text(at + ".owner"), Reason: v.Text(at + ".reason"), OneIn: v.Number(at + ".one_in"), Bug: v.Text(at + ".bug"),
+		Owner: v.Text(at + ".owner"), Reason: v.Text(at + ".reason"), OneIn: max(1, v.Number(at+".one_in")), Bug: v.Text(at + ".bug"),
 	}
 	e.rateUnstated = v.Where[at+".one_in"] == ""
 	if (e.Bug == "") == (e.Finding == "") {

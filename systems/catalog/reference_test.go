@@ -96,7 +96,7 @@ func writeActions(page *strings.Builder, k target.Kind) {
 }
 
 // onlyIfInstalled ends the description of several settings. The page marks them instead.
-const onlyIfInstalled = "; plans for an image, a Compose project or an existing cluster leave this setting out"
+const onlyIfInstalled = "; plans for an image, a configuration file, a Compose project or an existing cluster leave this setting out"
 
 func writeSettings(page *strings.Builder, k target.Kind) {
 	if len(k.Settings) == 0 {

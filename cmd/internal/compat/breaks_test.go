@@ -16,6 +16,7 @@ var breaks = []struct{ key, step string }{
 	{"plan scenarios/hunt-lean.yaml", formerTries},
 	{"plan scenarios/hunt-overload.yaml", formerTries},
 	{"plan scenarios/usual.yaml", formerTries},
+	{"policy-key allowed[].one_in default", "`one_in` no longer lists a default"},
 }
 
 const formerTries = "Write `tries: 4` for the former default"
