@@ -31,4 +31,17 @@
 // "shared", of which any number may run. The channel "ordered" has the single consumer
 // consumer-ordered-1, run by whichever command holds its lock, so that message order can be
 // checked there.
+//
+// # What the template cannot check
+//
+// The platform does not report its faults, so the template sees only their traces, such as a
+// broker's new start time or a failed publish. A violation always counts. Each of the seven default
+// properties also has a Sometimes assertion that enough was tested.
+//
+//   - The template cannot tell a kill from a graceful stop, so it lists no hazard as tested.
+//   - It excuses most repeated deliveries, because any broker may be stalled at any time.
+//   - Its clients may use any broker, so a cluster with one stalled follower can pass.
+//   - attempts-truthful is not checked. ack-finality is checked only for a single broker.
+//   - If the platform makes a broker's clock jump, the properties that depend on time can fail
+//     although the broker is correct. These are ack-finality, delivery-guarantee and not-early.
 package antithesis

@@ -55,4 +55,104 @@
 // Add a row to the declaration in the property's file, and to the matching released-*.tsv in
 // checker/testdata. The fingerprint of a new cause is printf 'PROPERTY\nCODE' | sha256sum | cut
 // -c1-8. Codes never change; sentences and labels may.
+//
+// # What the checks cannot see
+//
+//   - Pestle finds the leader of another system by polling once a second. If it cannot see the
+//     leader, the hazard partition needs a cut around each broker in turn.
+//   - It lists the connections of your own client twice a second, and misses a shorter one, or one
+//     through your own proxy.
+//   - It cannot always tell that a topic or channel has vanished. It misses a group of Kafka or
+//     RabbitMQ streams, and anything that a client has created again. The lost messages still
+//     count.
+//   - Episodes do not wait for missing messages if the workload has at-most-once delivery or an
+//     operator, nor on a channel that is ephemeral or starts late.
+//   - Side topics stop after 1,000 messages. No fault hits their clients, and their order is not
+//     checked. Overwritten keys are not checked for stale reads.
+//   - A NATS push consumer gets messages however slowly the server processes its acks. On an
+//     overloaded machine, the redeliveries can violate delivery-guarantee.
+//
+// # Excuses and deadlines
+//
+// Nothing excuses a topic or channel that has vanished, except an operation that deleted it, or a
+// fault that destroyed data but cost no message.
+//
+// These causes extend a deadline:
+//
+//   - machine-stalled: The time for which the whole machine stood still.
+//   - cpu-starvation: The time for which a client, or a broker that is needed, waited for a CPU.
+//   - known-stall: With avoid, the time for which a known stall can last.
+//   - slow-start: A restarted broker has twice the time of its first start. After a large backlog,
+//     it also has the time that the backlog took to send, up to a minute.
+//
+// If the run ends between a deadline and its extension, the property is inconclusive. A slow status
+// query proves neither a backlog nor a lagging broker. A restarted broker that misses its deadline
+// violates comes-back. A verdict has the bounds that were in force.
+//
+// A run that was too slow for a verdict is inconclusive, with the gap busy-machine. Pestle says so
+// if a broker has waited for a CPU for at least 10 s and a quarter of the run. It also says so if
+// one of its own steps times out under a load average of 4 for each CPU.
+//
+// If a broker or a client lacked CPU for most of the time, the result depends on what was missed:
+//
+//   - a deadline, even with its extension: The property is inconclusive.
+//   - a message's timeout, so that it was delivered again: delivery-guarantee is inconclusive.
+//   - a policy's recovery or latency, or the scenario's rate: The gate exits with 3, and names the
+//     CPU.
+//
+// A process that spins or hangs does not lack CPU. While the brokers serve nobody, the time that
+// they take from each other does not count either, apart from their first start. Nor does the wait
+// of a client that has had no answer for 3 s.
+//
+// Every other violation, such as a loss, counts on any machine. If a busy machine keeps a run from
+// proving a loss, the summary first says how many acknowledged messages are missing, and what the
+// brokers say about their state.
+//
+// A campaign warns early, and only once. Before its first run, it says so if the load average is 4
+// for each CPU. From 30 s after a run has started its brokers, it says that the machine is too
+// small if they have waited for a CPU for half of that time. It does not warn of runs that it has
+// itself let overlap, because it then starts fewer.
+//
+// # Outages, episodes and failed runs
+//
+// In the long outage of an episode, one broker of a cluster stays down until the others serve every
+// client. A producer is served when 32 of its new messages in a row are acknowledged, so that one
+// dead partition shows too. A channel is served when it has delivered those messages of every
+// producer.
+//
+// The bound is phases.recovery, plus the lease, the time to send 64 messages, and the time that the
+// system's default timeouts need to give up a broker. That is 20 s for NATS, 30 s for Kafka and
+// Redis, and 75 s for RabbitMQ. pestle plan shows the sum. If your timeouts are longer, raise
+// phases.recovery.
+//
+// The brokers serve again when every process is ready, every producer has a new acknowledgement,
+// and every channel has a new delivery. No episode starts before that. If the brokers are ready but
+// do not serve, the progress properties hold them to phases.recovery.
+//
+// Each channel must then deliver every acknowledged message that is due. A message is stranded if
+// its lease and then phases.recovery pass without progress. It violates no-data-loss if the broker
+// no longer has it, and otherwise drain. The run skips its remaining episodes, because another
+// restart could hide the defect.
+//
+// The channel kept is the exception. Its backlog waits through many restarts, so a loss that shows
+// only there can have several episodes as suspects.
+//
+// A failed run ends when no majority of the brokers is left, or when they serve nobody for 90 s
+// beyond their deadline. A broker is given up when it is 90 s late, or has exited in five starts in
+// a row. The faults that never start have the reason not-recovered. A drain that delivers nothing
+// for 8 s ends early if a read of the topic proves a loss.
+//
+// # Reading each replica
+//
+//   - Kafka: A fetch from each broker in the ISR.
+//   - NATS: Each replica becomes the stream's leader in turn.
+//   - RabbitMQ: An Erlang expression looks up each message's id in the replica's Raft log. It does
+//     not check the body.
+//   - Redis: XRANGE on each server.
+//   - Pestle: GET /channel/peek on each node.
+//
+// Only the last backlog is read on a NATS stream that removes finished messages. The same holds
+// where _unread would disturb the test: on an existing cluster, beyond 50,000 messages or 64 MiB,
+// with a bound on memory or storage, with the feature operators, or if RabbitMQ's nodes or queues
+// are changed.
 package checker

@@ -49,5 +49,60 @@
 //
 // An injector reports when the fault took effect; the request is no evidence.
 //
+// # Faults at a file operation
+//
+// Each item has a kind, the operations that it can fail, and its effect:
+//
+//   - file-error: all; the call fails once, with EMFILE for an open and otherwise with EIO.
+//   - disk-read-error: open, read; the same.
+//   - fsync-error: sync, sync-dir; the same. The data stays unsynced, and a later sync can save it.
+//   - disk-write-short: write; the call writes half of its data, and the next write to the file
+//     fails with ENOSPC.
+//   - disk-full: create, write, allocate; the call fails with ENOSPC, as do all three operations
+//     until the fault ends. That includes overwrites.
+//
+// A line that waits for a file operation cannot have after.delay or aim, or be an operation; put
+// those on a second line with after.fault. The broker runs under ptrace, which slows it and denies
+// it io_uring. Reads and writes through mapped memory are not seen. Other worlds, images and
+// existing clusters refuse such a line, unless it has a chance.
+//
+// Calls count from the start of the chaos phase until the first group. For a line with a group,
+// only the calls of brokers that have started during that group count, which aims the fault at a
+// recovery. If the fault cannot start at the chosen call, Pestle tries the next one.
+//
+// The value {messages} works as the files of the disk faults that have that parameter, and as the
+// pattern of any file operation but sync-dir. A full disk then still reports free space.
+//
+// Pestle finds these files by their content: a message as it is, in hex or in base64, or data that
+// looks compressed or encrypted. It searches a file's first 256 MiB. A file with other random data,
+// such as a large key, is taken for one with messages.
+//
+// # Network faults
+//
+// corrupt affects only the traffic between brokers, because NSQ's protocol has no checksums. TCP
+// shows duplicated and reordered packets only as delay, but in sim they reach the broker's code.
+//
+// After a partition, cut, silence or jam of 30 s or more, Pestle waits up to two minutes for TCP's
+// next retransmission before it checks progress. Its own broker gets no such allowance.
+//
+// # Rules of operations
+//
+//   - Operations run one at a time. A broker is stopped only when all brokers are ready and have
+//     caught up.
+//   - A cluster may refuse a change while its majority is at risk. A healthy cluster must complete
+//     it within a minute without faults.
+//   - A removal, or a fault that destroys data, is skipped if it would leave more than a minority
+//     of the voters without their data.
+//   - Clusters have one to five voters, and a run starts at most 16 new brokers. Only an operation
+//     can name a new broker, as in {kind: remove, target: broker-4}.
+//
+// Afterwards, every broker must list the right topics, and every replica must catch up. The
+// property admin-calls gives each call and each check 60 seconds without a fault. A refusal that
+// the system documents is no violation.
+//
+// A call that may move leaders excuses redeliveries, refused sends and a lack of progress, but
+// never a lost message. While set-replicas has reduced the replicas, faults that can destroy data
+// are skipped. Kills are not, so do not combine them with a single replica that is kept in memory.
+//
 //det:ring0
 package faults

@@ -24,4 +24,15 @@
 // The report is a single self-contained file that makes no network requests (see package
 // page). A failed run's report starts with a failure timeline (Story), taken from
 // Run.Smallest if that is set and otherwise from the run itself.
+//
+// # Suspects
+//
+// A hazard has the status failed if it occurred in every suspect, and suspected if only in some.
+// directory-loss is at most suspected, because a history cannot tell it from the power loss.
+//
+// The sentence on how the broker failed is left out if your client program may be at fault. A
+// service's run and a trial of a sweep name their own fault instead.
+//
+// If every ack of a lost message called it a duplicate, the cause is duplicate-ack-lost. A policy
+// that names the fingerprint 2347772a of acked-message-lost covers this cause too.
 package reports

@@ -77,5 +77,16 @@
 // times the plan's longest fault. That run is inconclusive unless it has found a violation, and
 // its verdict names what it was waiting for. A run that has failed waits less.
 //
+// # Rules of runs with real processes
+//
+//   - Clients write their state file first. A client can therefore be killed at any instant, and
+//     restore the missing history lines after its restart.
+//   - All processes use one clock, CLOCK_MONOTONIC. The checker reads their streams merged by time.
+//   - The target is not blamed for an overloaded machine. The checker extends deadlines by the time
+//     that a broker waited for a CPU.
+//   - Every run ends, because each action has a timeout. Child processes exit with the harness.
+//   - A violation takes precedence. One that the history proves is reported even if the harness
+//     fails later.
+//
 //det:ring0
 package run

@@ -130,5 +130,47 @@
 // broker lacks entries and has less than a quarter of a file left on its disk, the stopped broker
 // returns early, and the 30 s begin again. No other fault occurs meanwhile.
 //
+// # What is simulated
+//
+//   - The event queue orders events by time, then by a hash of their identity that is keyed with
+//     the scheduler seed, and then by sequence number.
+//   - Each process has its own clock, which can have an offset, drift, jump or freeze.
+//   - The network carries byte streams with latency, bandwidth and a bounded window in each
+//     direction. Packet loss appears as a retransmission delay. A host that goes silent sends
+//     neither FIN nor RST.
+//   - The disk distinguishes written data from durable data. A kill keeps every written byte. A
+//     power loss keeps a subset that respects the order of syncs, and can tear writes at sector
+//     boundaries. faults/disk/powerloss chooses that subset, as it does for the disks of real
+//     processes.
+//
+// The broker's data directory code and its HTTP handlers run too, as coroutines. Each system call
+// takes virtual time, so a crash can come between any two calls. The sockets, the parsing of HTTP
+// and the event loop are not simulated; the process world tests them.
+//
+// Every event and effect is added to a rolling 64-bit trace hash with checkpoints. If two runs
+// diverge, that makes it cheap to find the first event that differs. The same events give the debug
+// log, and the timeline of a failure.
+//
+// pestle replay with the same build must reproduce a run's trace hash. The hash covers what
+// happened and when, including every byte sent or stored. It does not cover the wording of log
+// lines, errors or violations. Error text that the broker sends over the wire is part of those
+// bytes.
+//
+// # Reaching rare states
+//
+// A run publishes a few thousand messages in about a minute. Some features let it reach code that
+// otherwise needs a large or old cluster:
+//
+//   - tiny-thresholds and tiny-capacities lower the broker's internal thresholds.
+//   - old-cluster starts clocks and counters just below a boundary such as 2^32.
+//   - slow-disks and slow-reads let other events fall between a disk operation and its completion.
+//
+// pestle shrink removes the drawn values that a failure does not need, so the rest point to its
+// cause.
+//
+// A lowered threshold tests nothing unless a run crosses it. The brokers therefore count how often
+// each threshold, and each check for a rare state, decides something. A campaign names those that
+// never did, in not_exercised.guards.
+//
 //det:ring0
 package sim

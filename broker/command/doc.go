@@ -1,6 +1,6 @@
 // Package command holds the commands that run and operate Pestle's broker. The pestle and
 // pestled programs both register them. The package must not import the harness, so that
-// pestled stays small.
+// pestled stays small. docs/broker/operate.md has the instructions for operators.
 //
 // # The configuration file
 //
@@ -75,15 +75,13 @@
 // With --join, the list only says where to find the cluster, so it may be incomplete or name nodes
 // that are not members yet.
 //
-// A new node that was first started without --join exits as soon as the cluster contacts it. Empty
-// its data directory and start it again. One that has the ID of a member or a removed node waits
-// or is quarantined. Empty its directory and choose an unused ID.
+// A new node that was first started without --join exits as soon as the cluster contacts it. One
+// that has the ID of a member or a removed node waits or is quarantined.
 //
 // Founders of a new cluster must have exactly the same --cluster entries, --cluster-number and
 // --data-groups. Otherwise they do not form a cluster, and log peer has a different --cluster or
 // peer has a different --data-groups with both values. /healthz and pestle cluster status name the
-// flag too. Stop the node with the wrong flag, empty its data directory, which holds no messages
-// yet, and start it again.
+// flag too.
 //
 // # TLS
 //
@@ -106,7 +104,6 @@
 // A node refuses to start, with exit code 2, if its own peer certificate has expired, is for
 // another node, or is not signed by an authority in --peer-tls-ca-file. One authority can sign for
 // clients and for several clusters. A node never falls back to plain text when a handshake fails.
-// To turn TLS between the nodes off, go through the modes in reverse order.
 //
 // After a reload, open connections of clients continue, and an expired certificate for clients is
 // loaded with a warning. Connections between nodes are verified again every 5 seconds, and an
@@ -118,13 +115,6 @@
 //     tracked beside a longer-lived one.
 //
 // Only a connection is compressed: messages are stored and replicated as they were published.
-//
-// OpenSSL 3 makes an authority and a node's certificate like this:
-//
-//	openssl req -x509 -newkey rsa:3072 -noenc -days 3650 -subj /CN=orders-ca -keyout ca.key -out ca.crt
-//	openssl req -x509 -newkey rsa:3072 -noenc -days 365 -subj /CN=node-1 -keyout node-1.key -out node-1.crt \
-//	  -CA ca.crt -CAkey ca.key -addext basicConstraints=critical,CA:FALSE -addext extendedKeyUsage=serverAuth,clientAuth \
-//	  -addext subjectAltName=URI:pestle://orders/node/1,DNS:mq1.example.com
 //
 // # Stopping
 //
@@ -170,8 +160,7 @@
 // the same IDs once the cluster has created about 61,000 partitions.
 //
 // A cluster adopts the directory's channels when it creates a topic. A channel that is created
-// later in one cluster misses the others' messages until it exists there too. Consumers need a
-// max_in_flight of at least the number of nodes in all clusters.
+// later in one cluster misses the others' messages until it exists there too.
 //
 // If a cluster fails after all have accepted the file of pestle topic apply, the others are still
 // changed, and running the command again completes the work.
@@ -180,10 +169,6 @@
 // listed in the file or not, and whether two have the same number. It compares existence,
 // partition counts, pauses and settings, and leaves out ephemeral names. Differences do not change
 // the exit code; with --json, a script finds them in differences.
-//
-// To retire a cluster, point the producers at the others, wait until its channels are empty, deal
-// with its dead letters, and stop its nodes. Give its number to a new cluster only after the
-// consumers have forgotten its IDs.
 //
 // # Below the highest feature level
 //

@@ -63,4 +63,23 @@
 //
 // A route declares its permission in http.go, and its query parameters in parameters.go. Describe
 // it in docs/broker/openapi.yaml, and list it in docs/broker/protocol.md.
+//
+// # Limits of connections
+//
+//   - Connections above that limit, while they are answered: 16 for TCP, and 16 for HTTP and HTTPS
+//     together; the oldest is closed.
+//   - Time for an HTTP client's headers, whole request and idle connection: 10 seconds, 1 minute
+//     and 2 minutes; the connection is closed.
+//   - Incomplete handshakes on the peer port: 8, each for 5 seconds; the oldest is closed.
+//   - Open journal files: 16; the least recently used file is closed, and reopened on demand.
+//   - A handshake may take 10 seconds, and counts against --max-connections meanwhile.
+//   - A connection may send one IDENTIFY that adds TLS or compression, and nothing more until its
+//     response. Otherwise it gets E_IDENTIFY_FAILED or is closed, and that input is never executed.
+//   - --max-msg-size and --max-body-size apply to the expanded bytes, and compressed input takes no
+//     more memory than plain input, however far it expands. A damaged stream, or a Snappy chunk
+//     that expands beyond 64 KiB, gets E_INVALID.
+//   - After one large message, an idle consumer takes under 24 KiB of heap, or 16 KiB without TLS.
+//     A producer keeps its read buffers, and takes under 144 or 80 KiB.
+//   - Snappy adds at most about 150 KiB to a connection, and deflate about 50 KiB.
+//   - A PEM file may have up to 4 MiB.
 package server

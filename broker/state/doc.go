@@ -66,7 +66,7 @@
 //
 // The first byte of a payload is its version: 3 at feature level 1, 5 at level 2, 6 at level 3,
 // 7 at level 4 and 8 at level 5. Levels 1, 2 and 3 have exactly the formats of the releases 0.2.0, 0.3.0 and 0.4.0.
-// The fields of level 1 are described at each type. docs/internals/formats.md says how a cluster
+// The fields of level 1 are described at each type. "Raising the level" says how a cluster
 // moves to a new level.
 //
 // # Level 2
@@ -254,6 +254,33 @@
 //
 // Restores. A partition that ends below the floor skips ahead before it stores a message. Every
 // channel counts the skipped offsets as finished (fresh.go).
+//
+// # Levels and versions
+//
+// A new entry kind, run flag, envelope flag, section tag, setting name or policy key always needs a
+// new level. Version numbers are never reused. The journal's own format is the same at all levels.
+//
+// Only proposing and sending depend on the level. Applying an entry depends on the entry's own
+// version, so raising the level rewrites nothing. Payloads that did not change keep their version
+// at later levels.
+//
+// # Raising the level
+//
+// Every frame carries three levels of its sender: the highest that it supports, the one that it has
+// prepared for, and the one that is active.
+//
+//  1. The node that receives POST /cluster/upgrade prepares: it writes its identity record with
+//     version 5 and the level, which an older release refuses at startup. Every node that sees a
+//     prepared peer prepares too.
+//  2. When all members have durably prepared, the leader of group 0 commits a KindLevel entry with
+//     the highest level that all have prepared for (broker/internal/consensus/level.go). Only then
+//     does any node write the new formats.
+//
+// No node coordinates these steps, so they continue after any crash.
+//
+// A node ignores the frames of a peer that does not support the active level, and does not record
+// its instance number. A node that meets a newer journal, frame or committed entry refuses to
+// start, ignores the frame or exits. It never enters quarantine for that reason.
 //
 //det:ring0
 package state

@@ -29,4 +29,11 @@
 // had ended, the run was conclusive, and the finding's property held in it. Repeated
 // simulations and copies of a run add no evidence and are not counted. A replay or a shrunk
 // run is no campaign, and belongs to no line.
+//
+// # The rate of a finding
+//
+// In pestle history, a finding's rate counts all runs up to the end of the last campaign that had
+// it. Only later campaigns give clean runs, and only if their scenario still has the faults. A
+// series of single runs with different seeds counts as one campaign. The chance that a finding is
+// still present is an estimate, which assumes that a fix was as likely as not.
 package archive

@@ -24,4 +24,21 @@
 // The agent exits when the test process does, and the broker exits with the agent.
 //
 // docs/guides/other-tools.md is the guide to this package.
+//
+// # Leftovers and limits
+//
+// If the test process is killed, Testcontainers' reaper removes the containers. Without the reaper,
+// the next test removes those that have stopped. Anything else that remains has the label
+// pestle.testcluster.
+//
+//   - Each node has a helper container that runs as root with NET_ADMIN and NET_RAW. Partitions
+//     need nftables in the engine's kernel, and never affect clients.
+//   - While a broker is down, a client may see its connection accepted and closed, where a real
+//     server would refuse it.
+//   - An application in a container cannot use discovery. It joins c.NetworkName(), and connects to
+//     c.Node(id).NetworkHost().
+//   - Kill loses no unsynced data. Power losses, disk faults, clock faults and slow networks need a
+//     scenario.
+//   - The package does not work with --access-file or --tls-required=true.
+//   - It was run only with Docker 20.10 on Linux, without the reaper.
 package testcluster

@@ -45,4 +45,16 @@
 //	err = f.Sync() // EIO, reported only once; the data is not durable
 //	bites := d.Lift(3)
 //	loss, err := d.PowerLoss(seed) // now kill the process
+//
+// # Limits of a model
+//
+// A failure with a model shows that the broker relies on more than POSIX promises, and may not
+// occur on your file system. Only the latest 256 changes of directories can be undone. With a
+// system file, the name of a file from the setup does not count as synced if the file is written
+// again later.
+//
+// A model needs the FUSE disk. Without it, the real disk loses power all the same, and the result
+// names the gap power-loss-model. The FUSE disk is slower, and does not see sync or syncfs. A
+// correct broker that relies on these calls can therefore fail, unless it has a system file and
+// runs in the process world.
 package disk

@@ -7,6 +7,49 @@
 //	go evidence.RecordGrowth(ctx, dir) // during the run
 //	logs, err := evidence.ReadLogs(evidence.Run{Dir: dir, Origin: first, End: last})
 //	for _, group := range logs.Groups { … } // the most important first
+//
+// # What a report reads
+//
+// A system file can rank entries with the phrases under log. Entries are placed by the growth of
+// the log, to within 100 ms, so a wrong clock does not move them.
+//
+// A report lists at most 40 groups, and reads only the start and the end of a log above 64 MiB. The
+// summary of a simulated run shows log entries only with --verbose. The logs of an existing cluster
+// are not read.
+//
+// # The brokers' own view
+//
+// With real processes, Pestle asks every broker about its queues, consumers and replicas at the end
+// of the run. It also asks, up to 6 times, when a broker does not come back or progress stops. The
+// page shows the answers, and broker-state.json has the complete responses.
+//
+// A node has 15 s to answer, or 5 s when a broker has not come back. A node of a system file is
+// asked only for its readiness and backlog. The quorum status of RabbitMQ is not available for a
+// cluster that is already running.
+//
+// After the drain, Pestle compares the replicas that the system itself considers up to date. A
+// queue is empty by then, so another check reads its messages earlier. A difference counts only if
+// it stays the same in 6 comparisons over 10 s.
+//
+//   - NATS: each stream's last sequence, first sequence and message count; each consumer's ack
+//     floor.
+//   - Kafka: each partition's log end offset; a checksum of its record batches, if it starts at
+//     offset 0 and has at most 64 MiB.
+//   - RabbitMQ: each quorum queue's commit index; each stream's offset.
+//   - Redis: the replication offset; the stream's length and last ID; each group's last delivered
+//     ID and pending count.
+//   - any other: nothing; for Pestle's own broker, the drain checks that the nodes catch up.
+//
+// A lasting difference has one of these results:
+//
+//   - Different content at the same position, in a Kafka partition, a Redis stream, or a NATS
+//     stream with file storage, limits retention and no limits: The run fails: invariants, cause
+//     same-state.
+//   - The same, if the copies differ only on brokers whose stored data a fault has damaged or
+//     erased: A warning. A power loss, a disk error, a command or a fault that had no effect is no
+//     such fault.
+//   - Different positions, or different content of anything else, such as a NATS interest stream: A
+//     warning.
 package evidence
 
 import (

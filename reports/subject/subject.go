@@ -5,6 +5,62 @@
 //	if changes := now.ChangesSince(recorded); len(changes) > 0 {
 //		return fmt.Errorf("the results are of another subject: %s", changes)
 //	}
+//
+// # What is hashed
+//
+//   - A broker that Pestle starts: The program that starts it, and the files that target.flags
+//     names.
+//   - A service, a client program or a system file: Each command's program, the files that its
+//     arguments and variables name, the files of the project that are opened during the run, and
+//     the lock files beside or above those, such as uv.lock or requirements.txt. A compiled Python
+//     module counts as its source. If a run opens all of plugins/*.py or a similar subdirectory, a
+//     new file of that kind counts too.
+//   - A command or upgrade fault: Its program, and the files that it names. A campaign takes these
+//     from the plans of seeds 1 to 20.
+//
+// The project is the git checkout. Without git, it is the smallest directory that holds the
+// scenario, the files that it names and the working directory. A file is identified by its content
+// and its relative path, so the subject is the same in every checkout. Linux does not say which
+// process opened a file, so one that another program reads during the run counts too. The file to
+// which you redirect Pestle's output never counts. Keep any other log outside the project,
+// including one that tee writes.
+//
+// A compiled program does not open its sources. So if the run used a file that may have been built
+// from the project, such as ./billing, Pestle adds all files that git lists. It does the same where
+// it cannot observe the run: with Compose, with --world vm, with PYTHONPYCACHEPREFIX, and beyond
+// 2,000 opened files. Without git, it then takes all files of the project. The gate ignores edits
+// of its own policy.
+//
+// Pestle cannot tell whether these have changed:
+//
+//   - The software and configuration of an existing cluster. Pestle sees only the version that it
+//     reports during a run.
+//   - Installed libraries that change without their lock file.
+//   - Files outside the project, code that is cached there, inherited environment variables, and
+//     other services.
+//   - Private files, which are not hashed: those of target.auth, and those whose name or
+//     permissions suggest a secret. Of source code and the files that git tracks, that applies only
+//     to very short ones. A private file with settings, such as .env, is hashed without the values
+//     whose names mark them as secrets.
+//   - A new file beside the scenario or a file that it names, such as a module that shadows
+//     another.
+//   - Subdirectories, if the project is your home or is shared like /tmp.
+//   - What changes during a run and may be its output: a file that git does not track, or that
+//     prepare may generate, if it changes in the first run that uses it. The campaign names these
+//     parts and stops comparing them.
+//
+// The gate compares with the present files from the directory in which the campaign was started. It
+// takes the first of these that has the scenario:
+//
+//  1. The same place in the git checkout in which the gate runs.
+//  2. The current directory.
+//  3. The same place relative to the campaign's directory, or in the checkout that holds the
+//     campaign.
+//  4. The same absolute path.
+//  5. A directory above the campaign, or above the current one.
+//
+// A campaign of 0.10.0 or earlier has only the second and the last. If none has the scenario, as
+// with archived results, the gate warns and checks only the results.
 package subject
 
 import (

@@ -8,6 +8,19 @@
 //	first, err := vm.Run(ctx, vm.Options{Plan: plan, Dir: a, Program: program})
 //	again, err := vm.Run(ctx, vm.Options{Plan: plan, Dir: b, Program: program, Replay: a})
 //	comparison, err := vm.Compare(a, b, vm.Whole)
+//
+// # What the guest sees
+//
+// The guest sees the host's files at their usual paths, up to 1 GiB each. Its writes stay in its
+// own 3 GiB of memory, and only the run directory reaches the host. It has no network, and its date
+// starts on 1 January 2026. Of your environment, it gets at most LANG, VIRTUAL_ENV, PYENV_VERSION
+// and the variables that end in PATH, HOME or ROOT.
+//
+// Any file that your own programs read can change the timing, so the same seed can give another run
+// after you add one. A replay is never affected.
+//
+//   - Another version of QEMU may give another schedule.
+//   - The history is checked only after the run, so a failure does not end it early.
 package vm
 
 import (

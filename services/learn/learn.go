@@ -6,6 +6,19 @@
 //
 // The effect is what appears only after the workers have been released or, without workers, after the
 // caller's answer. The package reaches the copy only through a World.
+//
+// # What is taken for an effect
+//
+//   - init looks for an outgoing call, a row in PostgreSQL, MySQL, MariaDB or SQLite, a document in
+//     MongoDB, a key in Redis, a mail or a message. It waits 45 s, reads 2,000 rows of a table and
+//     only the top-level fields of a document, and ignores keys that expire within 12 hours. If it
+//     cannot pause a separate worker, it waits only 15 s for a later effect.
+//   - It leaves out outboxes, caches and a job library's own records if the work has another
+//     effect. Remove an effect that your service may skip, such as an optional notification.
+//   - If the API refuses producer-1-1 as an id, init tries a UUID and an integer. {id:uuid} and
+//     {id:integer} choose one.
+//   - A status counts as done if the example ended in it, or if it is a refusal such as failed. Add
+//     your other final states to the query.
 package learn
 
 import (

@@ -136,5 +136,10 @@
 // for a step. A seek gets no allowance for the backlog; 64 ranges of offsets that it merges count
 // as one unit. The bound sees only the loops that the broker counts.
 //
+// # When the broker changes
+//
+// When you add a counter to the broker, check it in the layer's recount.go. When you add a state in
+// which the broker waits, report it in the layer's waits.go; no test notices if you forget that.
+//
 //det:ring0
 package invariant

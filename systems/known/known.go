@@ -13,6 +13,25 @@
 // run that has the bug. A bug that a sweep finds goes into systems/known/files.go, with patterns
 // for its trials. Say in systems/target/triggers.go what the key avoid leaves out for it. A name
 // never changes, because policies use it.
+//
+// # Bugs of older releases
+//
+// pestle campaign targets/SYSTEM-files --set target.version=VERSION shows these bugs, which the
+// latest releases lack:
+//
+//   - NATS 2.9.25 and 2.11.1: A fault while a stream or consumer is created or updated loses it.
+//     With encryption, the server can then panic at every start.
+//   - NATS 2.9.25 and 2.11.1: A kill while a consumer's key is written prevents that consumer's
+//     creation.
+//   - NATS 2.9.25 and 2.11.1: After a failed call in a purge, new messages are not delivered. After
+//     a partial write to an encrypted block, later ones are lost.
+//   - NATS 2.9.25: After a kill in a stream's deletion, a new stream of that name vanishes or skips
+//     messages.
+//   - NSQ 1.2.1: A kill between any message's write and the update of the metadata loses it, or
+//     delivers damaged messages.
+//
+// On Redis 6.2.6, some seeds of targets/redis show that it does not sync the directory after a
+// rewrite.
 package known
 
 import (

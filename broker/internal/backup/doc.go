@@ -28,17 +28,13 @@
 //
 // # When a backup fails
 //
-// A failed backup leaves no file. Ask another node if this one is quarantined, cannot confirm
-// within 10 s that it has a majority's data, or reports a damaged disk with MESSAGE_UNREADABLE. On
-// a single node, --allow-unreadable backs up all other messages. The damaged ones are counted in
-// the output, and are never delivered.
-//
-// Start again after the backup is truncated, which means that the node stopped or the connection
-// broke.
+// A backup fails on a node that is quarantined, cannot confirm within 10 s that it has a majority's
+// data, or has a damaged disk (MESSAGE_UNREADABLE). With --allow-unreadable, the damaged messages
+// are counted in the output, and are never delivered. docs/broker/operate.md has the remedies.
 //
 // The node keeps its journal files until the backup has copied their messages, so its journal grows
 // by what is published meanwhile. If the disk fills up, the node frees those files, and the backup
-// fails with BACKUP_INTERRUPTED. Write the backup to a fast local disk first, or free some space.
+// fails with BACKUP_INTERRUPTED.
 //
 // # When a restore goes wrong
 //

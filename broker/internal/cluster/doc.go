@@ -28,5 +28,26 @@
 // level 1, and each prepares when it is bootstrapped, unless it has heard from an older release or
 // the cluster has already started. A new single node starts at the highest level directly.
 //
+// # Why a node has an identity
+//
+// A node that has lost its disk must not vote again under its ID, and only its peers can detect the
+// loss.
+//
+//   - Instance numbers. A new journal gets a random instance number, and the node sends nothing
+//     until that number is durable. Its peers record the number, and ignore frames from any other
+//     instance with that ID.
+//   - Bootstrap. A new node takes part in Raft only after more than half of the other nodes have
+//     recorded it. A second instance of an ID therefore always meets a node that knows the first.
+//   - Cluster ID. A node drops the frames of other clusters. This is no protection against an
+//     attacker.
+//
+// A node in quarantine takes no part in Raft. The runbook lists the causes. Quarantine is
+// persistent, because otherwise a restart would let the node vote for a leader that lacks the
+// entries that the node has lost.
+//
+// An older copy of a data directory has the right instance number. The rollback is detected only if
+// it contradicts a leader that still knows how far the node's log went, and a leader that was
+// elected since does not know that. That is why a restore starts a new cluster.
+//
 //det:ring0
 package cluster

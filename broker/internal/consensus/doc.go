@@ -187,5 +187,38 @@
 // additional messages. Each such round doubles the pieces of the state, and from the second round
 // on the leader's limit rises by the size of the state.
 //
+// # The path of a publish
+//
+//	client ── PUB ──▶ node A                         node L, leader of the group                node B
+//	                  proposal, ticket
+//	                  number n of term t ─ forward ─▶ leader in t, and n is next? → stamp log time, append
+//	                                                  ├─ MsgApp, in one frame with other items ──────────▶ append
+//	                                                  ├─ journal batch: write, sync ┐ in parallel          journal batch: write, sync
+//	                                                  │                    durable ◀┘                      │
+//	                                                  │ ◀──────────────────────────────── MsgAppResp ──────┘ once it is durable
+//	                                                  majority durable → commit → apply
+//	                  commit ◀─ next MsgApp, at once ───┘
+//	                  apply
+//	client ◀── OK ─── the entry has node A's ticket
+//
+// Applying an entry never reads another group's state. Creating or deleting a topic or channel
+// therefore takes an entry in group 0, and then one in the data group. If a crash comes between the
+// two, the leader of group 0 completes the change.
+//
+// All groups of a node share one thread, so a step that takes as long as an election timeout costs
+// the node its leadership. The cost of an entry must therefore not depend on unrelated load, and
+// large jobs are spread over steps.
+//
+// # Who leads
+//
+// Each group has a preferred leader, which spreads the groups over the nodes. Another leader
+// transfers the group to it once it has kept up for 3 s. After a crash, leadership therefore moves
+// twice: away by election, and back by transfer.
+//
+// A node gives up its leaderships while it is drained or stopping, while its disk hangs, or when it
+// has lagged behind a current majority for 2 s. After a hang or a lag, it declines to lead for 5 s,
+// and for up to 80 s if that recurs. If most nodes lag, as under overload, nothing moves, because
+// every commit needs one of them anyway.
+//
 //det:ring0
 package consensus

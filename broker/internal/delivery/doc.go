@@ -40,5 +40,24 @@
 // If the leader cannot read a message, the channel waits while the leader fetches the body from
 // another node.
 //
+// # Delivery in a cluster
+//
+// The partition's leader chooses each message and its consumer. The next message is the one that
+// became eligible first, and it goes to the consumer with credit that has waited longest.
+//
+// The ledger is the delivery state that the next leader needs: how far the channel has delivered,
+// which messages are finished, and their attempts and due times. The leader replicates it 20 ms
+// after a change, or after 256 changes. A lost ledger entry causes duplicate deliveries, but never
+// loses a message.
+//
+// A consumer may be connected to any node, which is its home. The home owns the consumer's RDY
+// count, and lends it to the partitions' leaders as credit. A leader sends one message for each
+// unit of credit, so the messages in flight never exceed RDY, whatever the leaders believe. Package
+// relay implements this.
+//
+// After a leader change, each home reports the messages that its consumers hold or have finished.
+// The new leader adopts those, and redelivers the other unfinished ones. No consumer is
+// disconnected.
+//
 //det:ring0
 package delivery

@@ -31,8 +31,7 @@
 //     due at once.
 //
 // A channel cannot take its backlog while its topic is paused in the cluster, for example by the
-// import of another nsqd. The import then stops with TOPIC_PAUSED; unpause the topic and run it
-// again.
+// import of another nsqd. The import then stops with TOPIC_PAUSED.
 //
 // With --json, the result has status (done, incomplete, or failed with an error), dry_run,
 // messages, already_imported, queues and problems. A queue has topic, channel, paused, messages

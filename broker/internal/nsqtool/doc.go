@@ -51,8 +51,7 @@
 //     repeat the last messages. Any file error stops the command.
 //   - --sync-interval is limited to half the message timeout. A gzip file is readable up to its
 //     last sync.
-//   - After a crash, the files that were open stay in --work-dir. They hold finished messages, so
-//     move them to the output directory yourself.
+//   - After a crash, the files that were open stay in --work-dir, with finished messages.
 //   - A body that contains a newline takes several lines. Use pestle tail --json to keep such
 //     messages apart.
 package nsqtool

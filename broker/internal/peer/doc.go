@@ -37,4 +37,15 @@
 // for it are dropped and counted. A connection on which the other machine acknowledges
 // nothing for four seconds is closed, so that a healed partition ends without waiting for
 // the kernel's retransmissions.
+//
+// # Timeouts and limits
+//
+//   - Time without a TCP acknowledgement: 4 seconds; the connection is replaced. A stalled
+//     connection is replaced sooner if the other node reconnects.
+//   - Time to connect to one IP address, and for the handshake: 500 ms each; the node tries again
+//     within 500 ms.
+//   - Time to resolve a node's host name: 15 seconds; the node tries again. If a lookup takes over
+//     500 ms, it meanwhile uses the name's previous addresses.
+//   - Unsent data for one node: 96 MiB; frames are dropped and counted in
+//     pestle_peer_dropped_frames_total. Replication sends them again.
 package peer

@@ -159,5 +159,72 @@
 //   - A finish that is not in the ledger yet leaves nothing. The next start delivers the message
 //     again.
 //
+// # Limits of the disk
+//
+// The journal has no size limit of its own. It consists of files of about 16 MiB, plus twice the
+// size of the node's state. A file is larger only if it must hold more entries that are not
+// committed yet, as with messages of several MiB, or if the disk is full while a node is down.
+//
+// A full disk recovers by itself once its backlog is consumed or emptied, provided that the
+// messages still waiting in the oldest file take less than about 3.5 MiB. Otherwise those messages
+// must be consumed or emptied too, or the disk must grow. It must also grow if a follower's
+// idempotency keys outgrow the room that it has kept. A node that lacks the last messages frees its
+// own disk only once those are finished too, or the rest of them fit into its 4 MiB, so hold the
+// producers back until every node is healthy. See the runbook.
+//
+// A node acknowledges and delivers a message once a majority has synced it, and does not wait for
+// its own disk. That disk still delays the node's clients in these cases:
+//
+//   - The node waits for about two syncs when it switches to the next journal file, and for one
+//     when a topic or channel is created or changed.
+//   - A follower gets no more entries of a group while 4 MiB, or 1,024 batches, wait for its sync.
+//   - A consumer that lags reads from the leader's disk.
+//
+// A node whose disk filled up first lacks the messages that the others have stored since. If the
+// majority needs that node because another one is down, it must store those messages before it can
+// record that any are finished or deleted. After about 4 s it therefore adds what is left of its
+// disk to its current journal file, which can reach twice the usual size.
+//
+// Whether consuming, emptying and deleting still work depends on the messages that the node lacks:
+//
+//   - fit in the rest of its disk, plus up to 4 MiB of its current file: work, and free the disks.
+//   - do not fit: stop in the affected groups, with QUORUM_LOST or READ_ONLY_DEGRADED, until the
+//     node that is down returns or the full disk grows. No acknowledged message is lost.
+//
+// # The layout at a glance
+//
+//	journal-0000000000000007.log, 16 MiB, either created full of zeros or recycled from an older file
+//
+//	file header │ batch: head of the file          │ batch          │ batch     │ mark │ … zeros, or old batches
+//	            │  identity: instance, known peers │  the records   │           │ (no records)
+//	            │  listing: the messages in the    │  of one sync:  │           │
+//	            │   previous file                  │  entries, terms│           │
+//	            │  for every group:                │  and votes,    │           │
+//	            │   checkpoint: members, chain,    │  bodies, snap- │           │
+//	            │    state without bodies          │  shots, of any │           │
+//	            │   term, vote, commit             │  group         │           │
+//	            │   entries not applied yet        │                │           │
+//
+// When there are more than four files and less than a quarter of their bytes are live, compaction
+// copies the live messages of the oldest file to the end of the journal. A slow channel therefore
+// takes about four times its size on disk, and each byte is written about 1.3 times in the long
+// run.
+//
+// As a message ages, the node keeps less of it in memory. Each item has the message's location,
+// what is kept, and its size in bytes:
+//
+//   - the newest 16 MiB (--cache-bytes): the body and its slot: position, size, checksum, log time
+//     and due time; the body's size + 96.
+//   - the last two or three files: the packed slot; 6 to 10.
+//   - an older file: one segment for up to 4,096 consecutive messages of a partition in one file;
+//     about 100 per segment.
+//
+// The slots of a segment are stored at the start of the next file, and are read when one of its
+// messages is needed. Finishing or discarding messages reads nothing, so applying an entry never
+// waits for the disk.
+//
+// Delayed messages are not ordered on disk. Each deferred message therefore keeps about 40 bytes in
+// memory, and each requeued one 16.
+//
 //det:ring0
 package storage

@@ -7,6 +7,24 @@
 //
 //	result, err := pack.Write(pack.Options{Dir: "campaigns/nats", Baseline: "campaigns/fixed"})
 //	fmt.Println(result.Archive)
+//
+// # Secrets that a run does not know
+//
+//   - A very ordinary value, such as 1 or guest, is hidden only after the name that marked it.
+//   - A run searches the settings files that were opened only at its end. After SIGKILL or a second
+//     Ctrl-C, its logs keep the secrets that only those files have, but a pack does not.
+//
+// # Contents of an archive
+//
+//   - README.md: Text for an issue, with the faults, the brokers' view and the main log entries.
+//   - scenario.yaml: The shrunk scenario, or else the original one if it can be found and still
+//     gives the original plan. Files that it refers to, such as your client, are not packed.
+//   - report.html, verdict.json, plan.json, faults.ndjson, broker-state.json: As in the run
+//     directory.
+//   - config/: The brokers' .conf and .properties files.
+//   - logs/: The brokers' logs, up to 2 MiB each and 8 MiB in total. Of a larger log: its start,
+//     its end, and the lines around the violation and around the first entry of each group.
+//   - history/: The history, unless the files would then exceed 23 MiB before compression.
 package pack
 
 import (

@@ -4,6 +4,19 @@
 //	d, err := draft.New(ctx, scenarios.Compose{Dir: dir, Files: files}, "")
 //	fmt.Print(d.Guesses())
 //	err = os.WriteFile(d.File, d.Text, 0o644)
+//
+// # Which jobs a draft starts
+//
+// If your services create their topics only when they run, create them in a job, or describe them
+// under target.settings. pestle init lists a job under compose.services if it uses the brokers, and
+// one of these holds:
+//
+//   - Another service waits for its end.
+//   - Its command or script ends with a broker's tool or API, such as kafka-topics, rabbitmqadmin,
+//     nats stream add or a request to /api/definitions.
+//   - Its name has a word such as init, setup or topics.
+//
+// init names every other service with the reason why it does not start.
 package draft
 
 import (

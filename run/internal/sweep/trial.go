@@ -35,6 +35,17 @@
 //
 // If a scenario lists several values for a setting, the sweep learns its points with at most six
 // combinations of them.
+//
+// # Limits of a sweep
+//
+//   - No fault meets a requeue, and no consumer holds a message during the graceful stop.
+//   - torn-write cuts at any byte, and fsync-retry drops exact bytes, whereas Linux works in pages.
+//   - Only the first 100 repeats of an operation on one path in one step are tried. Random file
+//     names of fewer than twelve letters are not recognised.
+//   - Each shard records the operations itself, so one that only some shards see may miss some
+//     faults.
+//   - A finding is one cause after one kind of fault in one file, so one bug can give two findings,
+//     and two bugs one.
 package sweep
 
 import (

@@ -95,5 +95,15 @@
 // TestScenesReachWhatTheyAreAbout. Keep the script short: the cost of bound 2 grows with at least
 // the square of its events.
 //
+// # Schedules
+//
+// In the default schedule, events take no time and the oldest one runs first. There is a choice
+// point before each event that an idle cluster would not have. There, a deviation may delay or drop
+// the event, or crash its node. pestle explore --list describes the scenes, and the code the
+// deviations.
+//
+// A schedule is written as its scene, followed by /CHOICE-KIND-NODE for each deviation. In
+// publish/2-drop-2, the frame for node 2 at the second choice point is lost.
+//
 //det:ring0
 package scene
