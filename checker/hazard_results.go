@@ -78,7 +78,7 @@ type Hazard struct {
 	Count    int64        `json:"count,omitempty"`    // how often it occurred
 	Unserved int64        `json:"unserved,omitempty"` // for long-outage, the longest time in which no publish was acknowledged, in ns
 	Limit    string       `json:"limit,omitempty"`    // why hazards: all does not require it: the world can never produce it, or the vendor disclaims it
-	Why      string       `json:"why,omitempty"`      // for replica-read, why a run that tried to test it did not
+	Why      string       `json:"why,omitempty"`      // why the run did not test it, if the history shows a reason
 	Needs    Need         `json:"needs,omitempty"`    // without a limit, what a test needs: seeds, episodes, permission, commands, root or fuse
 	Switch   string       `json:"switch,omitempty"`   // the --set arguments with which the scenario would aim at it, quoted for a shell
 	Keys     string       `json:"keys,omitempty"`     // the scenario keys of the missing commands

@@ -83,6 +83,10 @@ func (h *hazardLog) note(e *history.Event) {
 		note := runnote.Read[runnote.Received](e)
 		received := hazards.Received{Broker: h.run.brokers.of(note.Broker), Bytes: int64(note.Bytes)}
 		tell(h, received, func(o *hazards.Observer) func(hazards.Received) { return o.Struck })
+	case history.NoteMemoryLimited:
+		tell(h, e.Text, func(o *hazards.Observer) func(string) { return o.MemoryLimited })
+	case history.NoteMemoryFull:
+		tell(h, h.run.brokers.of(e.Target), func(o *hazards.Observer) func(int) { return o.MemoryFull })
 	case history.NoteMetMessages:
 		for _, f := range h.run.faults.byRef[e.Ref] {
 			h.failedCall(f)
@@ -206,6 +210,9 @@ func (h *hazardLog) result(couldShowLoss, stranded, unavailable bool) []Hazard {
 			continue
 		}
 		lack, found := scope.Lacks[hazard.Name], h.observers[i].Evidence(end)
+		if found.Inapplicable {
+			continue
+		}
 		one := Hazard{Name: hazard.Name, Limit: scope.Limits[hazard.Name], Why: found.Why, Needs: lack.Needs, Switch: lack.Switch, Keys: lack.Keys}
 		if couldShowLoss || stranded {
 			one.Tested, one.Count, one.Unserved = found.Count > 0, found.Count, found.Unserved

@@ -278,6 +278,21 @@ func TestOneNodeHasNoHazardsOfACluster(t *testing.T) {
 	}
 }
 
+func TestAMemoryLimitIsListedIfTheSetupHasOneAndTestedIfABacklogReachedIt(t *testing.T) {
+	const limited, full = "50 h memory-limited target=broker-1 text=X;", "2000 h memory-full target=broker-1;"
+	for lines, want := range map[string][]Hazard{
+		backlogDelivered:                  nil,
+		limited + backlogDelivered:        {{Name: "memory-limit", Why: "no backlog reached X"}},
+		limited + full + deliveredAtOnce:  {{Name: "memory-limit", Why: "no backlog reached X"}},
+		limited + full + backlogDelivered: {{Name: "memory-limit", Tested: true, Count: 1}},
+	} {
+		got := slices.DeleteFunc(hazardVerdict(t, hazardConfig(1), lines).Hazards, func(h Hazard) bool { return h.Name != "memory-limit" })
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %+v, want %+v", lines, got, want)
+		}
+	}
+}
+
 func TestALongOutageHasItsTimeWithoutAnAck(t *testing.T) {
 	lines := strings.Replace(killOne, "3000", "9000", 1) + deliveredAtOnce + "2500 p1 attempt 2; 8500 p1 ack 2; 8600 o1 consume p1-2 @2 target=broker-2"
 	hazards := hazardVerdict(t, hazardConfig(3), lines).Hazards

@@ -180,7 +180,7 @@ func parseScriptLine(words []string, tries map[string]int) (history.Event, error
 	case "stopped", "connected", "disconnected", "tick", "replayed", "deaf", "holding", "answering", "credit", "mistake", "cut-short", "fresh-consumers":
 	case "flood", "failover", "settling", "episode-began", "episode-ended":
 		e.Ref = 1
-	case "met-messages", "channel-unread":
+	case "met-messages", "channel-unread", "memory-limited", "memory-full":
 	default:
 		err = fmt.Errorf("there is no event %q", words[2])
 	}

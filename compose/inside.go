@@ -146,7 +146,7 @@ func (a assignment) run(ctx context.Context, session *yamux.Session, begun func(
 	out, err = driver.Run(ctx, o)
 	out.AddGaps(services.untested()...)
 	out.Notes = append(out.Notes, g.replacer.gaps()...)
-	out.Remedies = g.replacer.remedies()
+	out.Remedies = append(out.Remedies, g.replacer.remedies()...)
 	return out, cmp.Or(services.refusal(), services.explainRefusals(err))
 }
 

@@ -41,6 +41,12 @@ const (
 	Steps     Evidence = "steps"      // Count steps that follow the fault's own are in force, or none is left
 )
 
+// The evidence of a large backlog in memory. Both hold at once if the setup does not limit that memory.
+const (
+	Filled   Evidence = "filled"   // the backlog has grown until a broker reached its limit, which may have been lowered
+	Relieved Evidence = "relieved" // the limits are those of the setup again
+)
+
 // The evidence of an episode in which one broker becomes stale, and needs a repair.
 const (
 	Outrun    Evidence = "outrun"    // Count more long messages have been acknowledged
@@ -52,7 +58,7 @@ const (
 func kindsOfEvidence() []Evidence {
 	return []Evidence{
 		Empty, Publishing, Waiting, Held, Delayed, Large, Sends, Acks, Replaced, Struck, Healed, Restarted, Started, TakenOver, Long, Answered, Served,
-		Survived, Elapsed, Idle, Steps, Outrun, Repairing, CaughtUp, Repaired,
+		Survived, Elapsed, Idle, Steps, Outrun, Repairing, CaughtUp, Repaired, Filled, Relieved,
 	}
 }
 

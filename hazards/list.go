@@ -29,6 +29,7 @@ var all = []Hazard{
 	catchUp(),
 	leaderReturn(),
 	rebalance(),
+	memoryLimit(),
 }
 
 // All returns the hazards, in the order in which results list them.

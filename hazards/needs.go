@@ -42,6 +42,7 @@ type Setup struct {
 	Delays      bool // A client can defer a message, or requeue one with a delay.
 
 	SharesPartitions bool // The consumers of a channel share the partitions of the topic.
+	BacklogInMemory  bool // The brokers keep every waiting message in memory.
 
 	// Disclaims returns a sentence if the vendor says that even its durable setup does not survive a fault.
 	Disclaims  func(Fragility) string

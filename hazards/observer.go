@@ -59,6 +59,9 @@ type Observer struct {
 	Struck      func(Received)   // A fault has taken effect while the links of a broker were limited.
 	ReplicaRead func(broker int) // A replica on that broker has been read whole, and was up to date.
 
+	MemoryLimited func(phrase string) // The setup has the limit on a broker's memory that the phrase describes.
+	MemoryFull    func(broker int)    // A broker has reached it.
+
 	Sent        func(producer string, size int)
 	Resent      func(firstSent int64) // A message is sent again, because an earlier send got no answer.
 	Acked       func(producer string, size int)
@@ -74,6 +77,8 @@ type Evidence struct {
 	Count    int64  // how often the hazard has occurred
 	Unserved int64  // the longest time in which no publish was acknowledged meanwhile, if the hazard measures that
 	Why      string // a clause that says why a run that tried to test the hazard did not
+
+	Inapplicable bool // The history shows no sign that the setup can have the hazard, so the result does not list it.
 }
 
 // Fault is a fault that has taken effect on one process or link.

@@ -14,7 +14,9 @@ func redelivery() Hazard {
 		Episodes: func(Space) []Episode {
 			return []Episode{{Queues: oneOf(faults.Held), MainFaults: oneOf(faults.Kill), Victims: oneOf(faults.VictimConsumer)}}
 		},
-		Blame: Blame{Suspect: func(s Suspect) bool { return s.Hits == faults.Consumer && s.Spec.Kind == faults.Kill }},
+		Blame: Blame{Suspect: func(s Suspect) bool { // the kill of a large backlog only keeps the consumers away
+			return s.Hits == faults.Consumer && s.Spec.Kind == faults.Kill && s.Queue != faults.Large
+		}},
 		Observe: func(Run) Observer {
 			a := new(abandoned)
 			return Observer{Redelivered: a.add, Evidence: a.evidence}

@@ -87,6 +87,8 @@
 //   - met-messages: target, ref; a failed write or sync has reached a file that holds messages. It
 //     follows a fault event with the text has met no file that holds messages; without that text,
 //     the fault met one at once.
+//   - memory-limited, memory-full: target; the setup has the limit on the broker's memory that text
+//     describes, and the broker has reached it.
 //   - evicted: target, topic; the broker has deleted the topic to free memory. That explains a
 //     loss, and does not excuse it.
 //   - fresh-consumers: The drain is over, and all consumers are started again. Without a count of

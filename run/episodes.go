@@ -32,6 +32,8 @@ type episodes struct {
 	kept     keptBacklog
 	stranded bool // the host has reported the event Stranded
 
+	memoryIsLimited bool // the host has reported the event MemoryLimited
+
 	recovery       recovery
 	recoversSlowly bool  // the wait for the brokers has opened a quiet window
 	stalledUntil   int64 // when the known stalls must be over, on the clock of Machine.activeTime
@@ -64,6 +66,7 @@ type episode struct {
 	acksBefore, bytesBefore int64 // the ledger's counts when it began
 	floods                  bool  // the history says that the producers flood the brokers
 	probes                  bool  // the producers have been told that no majority is left
+	memory                  memoryFill
 	settling                settling
 	failover                failoverWait
 	repair                  repair

@@ -52,7 +52,7 @@ func (m *Machine) meetsAll(conditions []faults.Condition, w *wait, ending *actio
 			return false
 		}
 		isLast := w.done+1 == len(conditions)
-		endsFlood := c.For == faults.Large && isLast // a stop could overtake the next flood
+		endsFlood := c.For == faults.Large && isLast || c.For == faults.Filled // a stop could overtake the next flood
 		if endsFlood || c.For == faults.Outrun {
 			m.tellForEpisode(m.clients(faults.Producer), Effect{Kind: Flood})
 		}
@@ -91,6 +91,10 @@ func (m *Machine) prepare(c faults.Condition) {
 		}
 	case faults.Large:
 		m.flood(c.Count)
+	case faults.Filled:
+		m.fillMemory()
+	case faults.Relieved:
+		m.setMemory(RestoreMemory)
 	case faults.Long:
 		m.tellForEpisode(producers, Effect{Kind: RushLong, Count: longMessages})
 	case faults.Survived:
@@ -113,6 +117,7 @@ func (m *Machine) flood(count int64) {
 	if e := &m.episodes.current; !e.floods {
 		e.floods = true
 		m.record(history.Event{Ev: history.Note, What: history.NoteFlood, Ref: e.number})
+		m.setMemory(SpareMemory)
 	}
 	m.tellForEpisode(m.clients(faults.Producer), Effect{Kind: Flood, Count: int(2 * count)})
 }
@@ -163,7 +168,11 @@ func (m *Machine) holds(c faults.Condition, w *wait, ending *action) bool {
 	case faults.Waiting, faults.Delayed:
 		return m.messagesIn(c.For, m.now+delayLeft) >= c.Count
 	case faults.Large:
-		return ledger.Acks()-e.acksBefore >= c.Count || ledger.Bytes()-e.bytesBefore >= mostFloodBytes
+		return ledger.Acks()-e.acksBefore >= c.Count || ledger.Bytes()-e.bytesBefore >= mostFloodBytes || e.memory.isFull
+	case faults.Filled:
+		return m.hasFilledMemory(w)
+	case faults.Relieved:
+		return !m.episodes.memoryIsLimited || e.memory.isRestored
 	case faults.Answered:
 		return m.messagesIn(faults.Held, m.now) == 0
 	case faults.Served:

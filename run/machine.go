@@ -333,6 +333,12 @@ func (m *Machine) handleEvent(ev *Event) {
 		m.replicasRead(ev)
 	case Stood:
 		m.stalled += ev.For
+	case MemoryLimited:
+		m.episodes.memoryIsLimited = true
+	case MemoryFilled:
+		m.episodes.current.memory.isFull = true
+	case MemoryRestored:
+		m.episodes.current.memory.isRestored = true
 	case LeaderMoved:
 		m.episodes.current.repair.isMoving = false
 	case Touched, Imposed, Missed, Lifted, Received:

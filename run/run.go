@@ -95,6 +95,10 @@ const (
 
 	Received    // the target of fault Ref has received Bytes from the other brokers; see faults.Fault.MetersRepair
 	LeaderMoved // the system has answered the effect MoveLeader, in whatever way
+
+	MemoryLimited  // the setup limits the memory that holds the backlog, and the host accepts the effect SetMemory
+	MemoryFilled   // a broker has reached that limit, or it is out of reach
+	MemoryRestored // the host has carried out RestoreMemory
 )
 
 // Event is an observation that a host passes to Machine.Step.
@@ -179,6 +183,7 @@ const (
 	Resume       // make it send those again now
 	Probe        // make it have one message open at a time, until the brokers acknowledge again
 	MoveLeader   // ask the system once to make Process the leader of the workload's topic -> LeaderMoved
+	SetMemory    // bring the limits on the brokers' memory to the stage Memory -> MemoryFilled or MemoryRestored
 )
 
 // Effect is a command that the machine gives to its host.
@@ -198,6 +203,7 @@ type Effect struct {
 	Replicas bool  // for Look, also report the brokers whose replicas of the topic lag
 	Traced   bool  // for Start, a fault needs the broker's file operations
 	Down     bool  // the brokers have missed their deadline to serve again, so the host should not wait long for them
+	Memory   MemoryStage
 	Until    int64
 	Count    int
 	Text     string

@@ -116,6 +116,8 @@ func eventOf(text string, now int64) (ev Event, lines []history.Event) {
 		ev = Event{Kind: map[string]EventKind{"accepted": Accepted, "reconfigured": Reconfigured, "declined": Declined}[words[0]], Ref: n}
 	case "created", "operated":
 		ev = Event{Kind: map[string]EventKind{"created": Created, "operated": Operated}[words[0]]}
+	case "memory":
+		ev = Event{Kind: map[string]EventKind{"limited": MemoryLimited, "filled": MemoryFilled, "restored": MemoryRestored}[words[1]]}
 	case "replicas":
 		ev = Event{Kind: ReplicasRead}
 	case "calling":
@@ -201,8 +203,10 @@ func words(e *Effect) string {
 		return fmt.Sprintf("hush %s until %d", e.Process, e.Until/millisecond)
 	case ReadReplicas:
 		return "read replicas " + strings.Join(e.Channels, " ")
+	case SetMemory:
+		return map[MemoryStage]string{SpareMemory: "spare", LowerMemory: "lower", RestoreMemory: "restore"}[e.Memory] + " memory"
 	case Grant:
 		return fmt.Sprintf("grant until %d", e.Until/millisecond)
 	}
-	return strings.TrimSpace(map[EffectKind]string{Stop: "stop", Kill: "kill", Drain: "drain", Hold: "hold", Release: "release", Rush: "rush", Flood: "flood", Look: "look", SeekLoss: "seek loss", Done: "done"}[e.Kind] + " " + e.Process + e.Text)
+	return strings.TrimSpace(map[EffectKind]string{Stop: "stop", Kill: "kill", Drain: "drain", Hold: "hold", Release: "release", Rush: "rush", RushLong: "rush long", Flood: "flood", Look: "look", SeekLoss: "seek loss", Done: "done"}[e.Kind] + " " + e.Process + e.Text)
 }

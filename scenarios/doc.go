@@ -41,6 +41,7 @@
 // A large backlog has 2,100 messages in two of four seeds, and 5,200 and 10,500 in the others. The
 // producers have a limited time, and stop before 256 MiB, so a slow broker gets fewer. One message
 // in 40 has between 8 KB and 1 MB. A broker may refuse those, but must deliver what it acknowledged.
+// If the backlog lives in memory, and the setup limits that, it then grows up to the limit; see run/memory.go.
 //
 // After a disk error that heals, a broker that still runs is left alone. If it serves within
 // phases.recovery, it must deliver every message. Otherwise it is restarted, which violates

@@ -202,6 +202,9 @@ func (w *stepWriter) prepareQueue() {
 		w.Details.Messages = cmp.Or(w.Details.Messages, backlogOf(w.plan.Seed))
 		wanted := int64(w.Details.Messages)
 		w.await(when(faults.Large, min(wanted, faults.LargeBacklog*11/10), stepWithin/2), when(faults.Large, wanted, w.floodTime(wanted)))
+		if t := w.space.target; t.KeepsBacklogInMemory() && !t.Existing() {
+			w.await(when(faults.Filled, 0, stepWithin/2), when(faults.Relieved, 0, stepWithin/4))
+		}
 	}
 }
 

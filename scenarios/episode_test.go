@@ -55,6 +55,7 @@ func plannedHazards(p Plan) (names []string) {
 		add("connection-loss", f.Kind == faults.Reset)
 		add("read-error", f.Kind == faults.DiskReadError)
 		add("large-backlog", e.Queue == faults.Large)
+		add("memory-limit", slices.ContainsFunc(f.Await, func(c faults.Condition) bool { return c.For == faults.Filled }))
 		if e.StrikesConsumer() || f.Kind != e.Blow || !f.OnBroker() || e.Queue == faults.Empty {
 			add("redelivery", e.Victim == faults.VictimConsumer)
 			continue
@@ -333,6 +334,27 @@ func TestAnExistingClusterGetsALargeBacklogOnlyFromAListedEpisode(t *testing.T) 
 		}
 		if got := slices.ContainsFunc(plan.Episodes, func(e Episode) bool { return e.Details.Messages > 0 }); got != want {
 			t.Errorf("%s: the plan has a large backlog: %t", faults, got)
+		}
+	}
+}
+
+func TestTheMemoryOfAnExistingClusterIsNeitherFilledNorRequired(t *testing.T) {
+	for target, want := range map[string]bool{
+		"{kind: redis}": true,
+		"{kind: nats}":  false,
+		"{kind: redis, running: [{address: '127.0.0.1:6379', kill: [a], stop: [b], start: [c]}]}": false,
+	} {
+		s, err := Parse("mine.yaml", []byte("name: mine\nepisodes: [{queue: large, blow: kill}]\ntarget: "+target), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		plan, err := Expand(s.In(WorldProcess), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		planned, required := slices.Contains(plannedHazards(plan), "memory-limit"), slices.Contains(requiredHazards(plan, WorldProcess), "memory-limit")
+		if planned != want || required != want {
+			t.Errorf("%s: planned %t and required %t, want %t", target, planned, required, want)
 		}
 	}
 }

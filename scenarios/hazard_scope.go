@@ -56,6 +56,7 @@ func (p Plan) hazardSetup() hazards.Setup {
 		Delays:      p.canUse(target.Defer) || p.canUse(target.RequeueDelay),
 
 		SharesPartitions: p.canUse(target.Rebalance),
+		BacklogInMemory:  t.KeepsBacklogInMemory(),
 
 		Disclaims:  t.WhyFragile,
 		NoSyncs:    unsynced.Why,

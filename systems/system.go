@@ -49,7 +49,7 @@
 //   - [Inspector]: reports a node's own view.
 //   - [Inventory]: can report that a topic or channel has vanished.
 //   - [SettingsReader]: reports the settings that decide durability. With [Imitator], its topic is a twin of the owner's.
-//   - [Evictor]: may delete a topic to free memory.
+//   - [InMemory]: keeps its backlog in memory, which a setting may limit.
 //   - [Reconfigurable]: can add and remove nodes while it runs. Declare the capability Resize.
 //   - [ValueStore]: can store the keys of workload.values. Declare the capability Values.
 //   - [ReplicaReader]: can show what each replica stores. Declare the capability ReplicaRead.

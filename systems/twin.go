@@ -29,13 +29,6 @@ type SettingsReader interface {
 	ReadSettings(ctx context.Context, n Node, topic, channel string) (target.Properties, error)
 }
 
-// Evictor is a System whose nodes may delete a topic to free memory.
-type Evictor interface {
-	// CountEvictions returns how many objects of any kind a node has evicted since its start, and how many
-	// messages it then had in a topic, from which nothing else removes any.
-	CountEvictions(ctx context.Context, n Node, topic string) (evicted, messages int64, err error)
-}
-
 // Unread returns properties whose values are unknown, for the reason in a clause.
 func Unread(why string, names ...string) (list target.Properties) {
 	for _, name := range names {

@@ -146,7 +146,7 @@ type Outcome struct {
 	// Setup holds the settings that were in force, or is nil if none were read.
 	Setup *target.Setup
 
-	// Remedies holds what the brokers' new containers have shown of the user's project: each setting that puts its
+	// Remedies holds what the brokers' containers have shown of the user's project: each setting that puts its
 	// messages at risk, as sentences with a remedy.
 	Remedies []string
 
@@ -166,6 +166,7 @@ type runner struct {
 	administration
 	firstStart    firstStart
 	twin          twinning
+	memory        memoryWatch
 	settingsAsked atomic.Bool
 	settings      []target.InForce // nil until they have been read back
 	system        systems.System
@@ -279,7 +280,8 @@ func runRevealed(ctx context.Context, o Options) (Outcome, error) {
 		l.check(l.history.note(history.Event{Ev: history.Note, What: history.NoteCutShort}))
 	}
 	err := errors.Join(l.failed, l.shutDown())
-	out.Notes = l.powerLossNotes()
+	out.Notes = append(l.powerLossNotes(), l.memory.notes()...)
+	out.Remedies = l.memory.remedies()
 	out.Setup = l.setup()
 	return out, err
 }

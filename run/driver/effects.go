@@ -47,6 +47,7 @@ func (l *runner) execute(e *run.Effect) {
 		}
 		l.check(l.history.note(e.Line))
 		l.followLeader(e.Line)
+		l.noteOutOfMemory(e.Line)
 		if e.Line.Ev == history.Note && e.Line.What == history.NoteAbsent {
 			l.inspectAbsent(e.Line.Target)
 		}
@@ -93,6 +94,8 @@ func (l *runner) execute(e *run.Effect) {
 		l.check(l.Host.Tell(e.Process, "resume"))
 	case run.Probe:
 		l.check(l.Host.Tell(e.Process, "probe"))
+	case run.SetMemory:
+		l.memory.Ask(e.Memory)
 	case run.MoveLeader:
 		go l.moveLeader(l.node(e.Process))
 	case run.ReadReplicas:

@@ -1,9 +1,6 @@
 package driver
 
 import (
-	"slices"
-
-	"pestle/history"
 	"pestle/run/internal/brokers/inforce"
 	"pestle/systems"
 	"pestle/systems/target"
@@ -16,13 +13,11 @@ func (l *runner) readSetup(nodes []systems.Node, channels []string) error {
 		return nil
 	}
 	settings, err := inforce.Read(l.ctx, system, l.Plan.Target, nodes, l.Plan.Workload.Topic, channels[len(channels)-1])
-	l.post(func() {
-		l.settings = settings
-		if err == nil {
-			l.watchEvictions(nodes)
-		}
-	})
-	return err
+	l.post(func() { l.settings = settings })
+	if err != nil {
+		return err
+	}
+	return l.findMemoryLimits(nodes)
 }
 
 // setup returns what the run has learned of its brokers' settings, or nil.
@@ -31,19 +26,4 @@ func (l *runner) setup() *target.Setup {
 		return nil
 	}
 	return &target.Setup{Settings: append([]target.InForce{}, l.settings...), Twin: l.Plan.Target.Twin, Replayed: l.twin.replayed}
-}
-
-// watchEvictions records each eviction of the topic, if the settings allow any.
-func (l *runner) watchEvictions(nodes []systems.Node) {
-	system, evicts := l.system.(systems.Evictor)
-	needsNoOutage := func(e target.Endangered) bool { return e.Danger.After == target.NoOutage }
-	if !evicts || !slices.ContainsFunc(l.Plan.Target.DangersIn(l.setup()), needsNoOutage) {
-		return
-	}
-	for _, n := range nodes {
-		note := history.Event{Ev: history.Note, What: history.NoteEvicted, Target: n.Name, Topic: l.Plan.Workload.Topic}
-		go inforce.WatchEvictions(l.ctx, system, n, note.Topic, func() {
-			l.post(func() { l.check(l.history.note(note)) })
-		})
-	}
 }

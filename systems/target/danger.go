@@ -41,6 +41,12 @@ func (t Target) Dangers(list Properties) []Danger {
 	return k.dangers(assumed, t.Copies())
 }
 
+// KeepsBacklogInMemory reports whether a limit on the brokers' memory also limits their backlog.
+func (t Target) KeepsBacklogInMemory() bool {
+	k, _ := Find(t.Kind) // an unknown kind does not
+	return k.BacklogInMemory
+}
+
 // Matters reports whether a property is among the few that a summary shows.
 func (t Target) Matters(name string) bool {
 	k, _ := Find(t.Kind) // an unknown kind has no properties
@@ -113,7 +119,7 @@ func rabbitMQDangers(p Properties, copies int) []Danger {
 func redisDangers(p Properties, _ int) []Danger {
 	var list dangers
 	list.addIf(strings.HasPrefix(p.Value("maxmemory-policy"), "allkeys-") && p.Value("maxmemory") != "0", Danger{
-		"maxmemory-policy", NoOutage, "evicts a whole stream once the server has reached maxmemory",
+		"maxmemory-policy", NoOutage, "evicts a whole stream once the server has reached maxmemory, which an episode may lower",
 		"Set it to noeviction, and raise maxmemory so that the stream fits.",
 	})
 	list.addIf(p.Value("appendonly") == "no", Danger{"appendonly", BrokerEnded, "keeps new messages only in memory", "Set it to yes, and appendfsync to always."})

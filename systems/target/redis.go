@@ -4,7 +4,7 @@ package target
 
 func redis() Kind {
 	return Kind{
-		Name: "redis", port: 6379, About: "Redis Streams", SharesTopics: true, TakesConfig: true,
+		Name: "redis", port: 6379, About: "Redis Streams", SharesTopics: true, TakesConfig: true, BacklogInMemory: true,
 		product: "Redis", flagExample: "--maxmemory=1gb",
 		assumes: redisClients, dangers: redisDangers, headline: []string{"appendonly", "appendfsync", "maxmemory-policy"},
 		unsafeDefaults: Properties{{Name: "appendonly", Value: "no"}, {Name: "appendfsync", Value: "everysec"}},

@@ -171,6 +171,9 @@ type Kind struct {
 	// machine, or else "".
 	EmulatedCost string
 
+	// BacklogInMemory says that the brokers keep every waiting message in memory; see systems.InMemory.
+	BacklogInMemory bool
+
 	// Own reports whether this is Pestle's own broker. Only that broker runs in simulation
 	// and supports faults at named points in its code, size settings, deliberate bugs and a
 	// choice of disk.

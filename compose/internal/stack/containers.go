@@ -55,6 +55,7 @@ func (p *Project) describe(ctx context.Context, s *Service) catalog.Container {
 	c := catalog.Container{
 		Service: s.Name, Hosts: append([]string{cmp.Or(s.Hostname, s.Name)}, p.Aliases(s)...), Image: cmp.Or(built.base, s.Image),
 		Command: s.commandLine(built.Image), Health: s.Healthcheck.Test, Env: built.env, Ports: built.Ports, Job: p.IsJob(s),
+		LimitsMemory: s.limitsMemory(),
 	}
 	maps.Copy(c.Env, s.Environment)
 	for _, e := range s.Networks {
@@ -78,6 +79,12 @@ func (p *Project) describe(ctx context.Context, s *Service) catalog.Container {
 	c.Missing = func(name string) string { return p.missingFile(s, name) }
 	c.Place = s.placeOf
 	return c
+}
+
+// limitsMemory reports whether the service has a limit on its memory, under either key.
+func (s *Service) limitsMemory() bool {
+	isSet := func(bytes any) bool { return bytes != nil && fmt.Sprint(bytes) != "0" }
+	return isSet(s.keys["mem_limit"]) || isSet(s.Deploy.Resources.Limits.Memory)
 }
 
 // placeOf names a path of the container as a part of a named volume or of a bound directory, or returns "".

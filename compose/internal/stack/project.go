@@ -69,6 +69,7 @@ type Service struct {
 	Deploy        struct {
 		Replicas      *int
 		RestartPolicy struct{ Condition string } `json:"restart_policy"`
+		Resources     struct{ Limits struct{ Memory any } }
 	}
 
 	keys object // all of its keys

@@ -29,6 +29,8 @@ type Container struct {
 	Ports   []string // the ports inside the container that it publishes or exposes
 	Job     bool     // another service waits for its end
 
+	LimitsMemory bool // it has a limit on its memory
+
 	Files   func() []File            // lists the small files that the project gives it
 	Missing func(path string) string // returns the absent file that should be bound at a path, or ""
 	Place   func(path string) string // names what holds a path if other containers can mount it too, or returns ""

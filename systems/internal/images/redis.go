@@ -11,6 +11,7 @@ import (
 	"pestle/systems"
 	"pestle/systems/internal/redis"
 	"pestle/systems/target"
+	"pestle/systems/target/maxmemory"
 )
 
 func redisImages() system {
@@ -120,8 +121,9 @@ func findRedisLosses(b *broker, o options) {
 	case !strings.EqualFold(o.get("appendfsync"), "always"):
 		b.Losses = append(b.Losses, Loss{target.PowerWasLost, "Without appendfsync always, a power loss of " + b.Service + " loses its last writes. Start " + b.Service + " with --appendonly yes --appendfsync always."})
 	}
-	if policy := strings.ToLower(o.get("maxmemory-policy")); matches(`^allkeys-\w+$`, policy) {
-		b.warn("With maxmemory-policy " + policy + ", " + b.Service + " deletes waiting messages when it reaches maxmemory. The test does not fill it. For a queue, set noeviction.")
+	mayLackMaxmemory := b.LimitsMemory && !b.isGuessed
+	if warning := maxmemory.Warning(b.Service, o.get("maxmemory"), o.get("maxmemory-policy"), mayLackMaxmemory); warning != "" {
+		b.warn(warning)
 	}
 }
 

@@ -14,10 +14,7 @@ import (
 
 // This file reads a server's settings. A stream has none of its own, so it needs no twin.
 
-var (
-	_ systems.SettingsReader = System{}
-	_ systems.Evictor        = System{}
-)
+var _ systems.SettingsReader = System{}
 
 // durabilityOptions are the options that decide whether a server keeps what it has acknowledged.
 var durabilityOptions = []string{"appendonly", "appendfsync", "no-appendfsync-on-rewrite", "save", "maxmemory", "maxmemory-policy", "min-replicas-to-write"}
@@ -90,20 +87,4 @@ func readOption(ctx context.Context, c *conn, name string) (target.Property, err
 		return target.Property{Name: name, Unknown: "the account may not read it with CONFIG GET"}, nil
 	}
 	return systems.Reported(name, value), nil
-}
-
-// CountEvictions implements systems.Evictor.
-func (System) CountEvictions(ctx context.Context, n systems.Node, topic string) (evicted, messages int64, err error) {
-	err = withConn(ctx, n, func(c *conn) error {
-		// The length comes first, so that the count includes an eviction that it shows.
-		if messages, err = redis.Int64(c.do(ctx, "XLEN", topic)); err != nil {
-			return err
-		}
-		info, err := infoOf(c.do(ctx, "INFO", "stats"))
-		if err == nil {
-			evicted, err = strconv.ParseInt(info["evicted_keys"], 10, 64)
-		}
-		return err
-	})
-	return evicted, messages, err
 }

@@ -1,5 +1,5 @@
-// Package inforce reads the settings of a run back from its brokers, gives each its origin, and watches for
-// the evictions that one of them allows. It changes nothing on a broker.
+// Package inforce reads the settings of a run back from its brokers, and gives each its origin. It
+// changes nothing on a broker.
 //
 //	settings, err := inforce.Read(ctx, system, plan.Target, nodes, "orders", "single")
 //

@@ -41,12 +41,3 @@ func TestAValueThatIsNotInForceIsASetupError(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlyATopicThatShrinksWhileKeysAreEvictedWasEvicted(t *testing.T) {
-	before := evictions{evicted: 5, messages: 100}
-	for now, want := range map[evictions]bool{{6, 2}: true, {9, 120}: false, {5, 80}: false, {0, 0}: false} {
-		if now.tookTopic(before) != want {
-			t.Errorf("%+v: want %t", now, want)
-		}
-	}
-}

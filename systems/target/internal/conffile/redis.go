@@ -3,6 +3,8 @@ package conffile
 import (
 	"fmt"
 	"strings"
+
+	"pestle/systems/target/maxmemory"
 )
 
 func redis() format {
@@ -37,6 +39,9 @@ func finishRedis(c *copier) error {
 	}
 	if c.value("cluster-enabled") == "yes" {
 		return fmt.Errorf("%s: cluster-enabled makes a sharded Redis Cluster, which Pestle does not support; test one primary, with or without replicas", c.last("cluster-enabled").where())
+	}
+	if warning := maxmemory.Warning("Redis", c.value("maxmemory"), c.value("maxmemory-policy"), false); warning != "" {
+		c.note("%s", warning)
 	}
 	const primary, needed = `(replica|slave)of`, `min-(replicas|slaves)-to-write`
 	switch {

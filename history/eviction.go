@@ -1,4 +1,0 @@
-package history
-
-// NoteEvicted says that the broker Target has deleted Topic to free memory. It excuses nothing.
-const NoteEvicted = "evicted"
