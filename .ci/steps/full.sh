@@ -346,7 +346,7 @@ step_docker_faults() {
 step images 'the general scenarios of Kafka, NATS, RabbitMQ and Redis on images, disk faults, and an unsafe NATS that must fail'
 step_images() {
 	local system run_limit=1200 prefix=pestle-ci-$$
-	local releases=(kafka@4.4.0 nats@2.15.4 rabbitmq@3.10.8 redis@7.0.15)
+	local releases=(kafka@4.4.0 nats@2.15.4 rabbitmq@4.2.5 redis@8.8.0)
 	need_root
 	need_pestle
 	need_programs busybox:busybox-static setpriv:util-linux jlink:default-jdk-headless

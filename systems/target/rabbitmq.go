@@ -24,7 +24,7 @@ func rabbitmq() Kind {
 			"An upgrade that names no version goes to the newest installed release that RabbitMQ can reach in one step, and `then: finalize` enables all stable feature flags. " +
 			"These operations call the functions behind RabbitMQ's command-line tools through `erl_call`, so they need Erlang 23 or later and nodes that the run starts.",
 		EmulatedCost: rabbitMQEmulatedCost,
-		Installation: "By default, `pestle systems install` unpacks the RabbitMQ and Erlang packages from apt. Other releases come from conda-forge, which requires micromamba, mamba or conda. If no release is installed, Pestle uses the RabbitMQ in `/usr/lib/rabbitmq`.",
+		Installation: "By default, `pestle systems install` takes the newer of conda-forge's 4.2.5 and apt's release. conda-forge requires micromamba, mamba or conda. If no release is installed, Pestle uses the RabbitMQ in `/usr/lib/rabbitmq`.",
 		Nodes:        []int{1, 3},
 		pace:         recoveryTimes{alone: 10, cluster: 15, notice: 75}, // Erlang's net_ticktime, and its next tick
 		HTTP:         true,

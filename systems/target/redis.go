@@ -16,7 +16,7 @@ func redis() Kind {
 		Logins: Logins{Password: true, PasswordAlone: true, Advice: "it takes password_env or password_file, with user for an ACL user"},
 		Names:  []string{"group", "field"}, Punctuation: "._-:/{}@#+=|", URLPrefix: "redis://",
 		Model:        "Redis Streams. A topic is a stream, and a channel is a consumer group. A three-node cluster has a primary and two replicas, with a sentinel that handles failover.",
-		Installation: "Redis 6.2 or later is required. By default, `pestle systems install` unpacks the Redis package from apt. Other releases come from conda-forge, which requires micromamba, mamba or conda. If no release is installed, Pestle uses the `redis-server` on `PATH`.",
+		Installation: "Redis 6.2 or later is required. By default, `pestle systems install` takes the newer of conda-forge's 8.8.0 and apt's release. conda-forge requires micromamba, mamba or conda. If no release is installed, Pestle uses the `redis-server` on `PATH`.",
 		Nodes:        []int{1, 3},
 		pace:         recoveryTimes{cluster: 6, notice: 30}, // a sentinel's down-after-milliseconds
 		Versions:     true,

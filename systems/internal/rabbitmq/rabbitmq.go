@@ -103,11 +103,13 @@ func (s *System) Promises() systems.Promises {
 
 func (s *System) quorum() bool { return s.Setting("queues") == "quorum" }
 
+const newestOnConda = "4.2.5"
+
 // Newest implements systems.Installer.
 func (*System) Newest(ctx context.Context) (string, error) {
-	version, err := debian.Newest(ctx, "rabbitmq-server")
+	version, err := conda.Newest(ctx, "rabbitmq-server", newestOnConda)
 	if err != nil {
-		return "", fmt.Errorf("%w; %s", err, conda.Advice("rabbitmq", "4.2.5"))
+		return "", fmt.Errorf("%w; %s", err, conda.Advice("rabbitmq", newestOnConda))
 	}
 	return version, nil
 }
@@ -115,8 +117,8 @@ func (*System) Newest(ctx context.Context) (string, error) {
 // Install implements systems.Installer. Releases that apt does not have come from
 // conda-forge. A Debian release gets its own complete copy of Erlang, whether or not the
 // machine has one, and Erlang's scripts are changed to find it through ERL_ROOTDIR.
-func (s *System) Install(ctx context.Context, dir, version string, progress io.Writer) error {
-	if newest, err := s.Newest(ctx); err != nil || version != newest {
+func (*System) Install(ctx context.Context, dir, version string, progress io.Writer) error {
+	if onApt, err := debian.Newest(ctx, "rabbitmq-server"); err != nil || version != onApt {
 		return conda.Install(ctx, filepath.Join(dir, "usr"), progress, "rabbitmq-server", version)
 	}
 	if err := debian.Unpack(ctx, dir, version, progress, "rabbitmq-server", "erlang-*"); err != nil {

@@ -53,7 +53,7 @@ func (*Streams) Promises() systems.Promises {
 
 // Newest implements systems.Installer. It returns the newest release that Pestle was tested
 // with, because Debian's release has no consumer groups on streams.
-func (*Streams) Newest(context.Context) (string, error) { return "4.2.5", nil }
+func (*Streams) Newest(context.Context) (string, error) { return newestOnConda, nil }
 
 // CheckVersion implements systems.VersionChecker.
 func (*Streams) CheckVersion(version string) error {

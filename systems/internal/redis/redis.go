@@ -50,14 +50,16 @@ func (s System) Promises() systems.Promises {
 
 // Newest implements systems.Installer.
 func (System) Newest(ctx context.Context) (string, error) {
-	version, err := debian.Newest(ctx, "redis-server")
+	version, err := conda.Newest(ctx, "redis-server", newestOnConda)
 	if err != nil {
 		return "", fmt.Errorf("%w; %s", err, condaAdvice)
 	}
 	return version, nil
 }
 
-var condaAdvice = conda.Advice("redis", "8.8.0")
+const newestOnConda = "8.8.0"
+
+var condaAdvice = conda.Advice("redis", newestOnConda)
 
 // CheckVersion implements systems.VersionChecker.
 func (System) CheckVersion(version string) error {
@@ -69,8 +71,8 @@ func (System) CheckVersion(version string) error {
 
 // Install implements systems.Installer. Releases that apt does not offer come from
 // conda-forge.
-func (s System) Install(ctx context.Context, dir, version string, progress io.Writer) error {
-	if newest, err := s.Newest(ctx); err != nil || version != newest {
+func (System) Install(ctx context.Context, dir, version string, progress io.Writer) error {
+	if onApt, err := debian.Newest(ctx, "redis-server"); err != nil || version != onApt {
 		return conda.Install(ctx, filepath.Join(dir, "usr"), progress, "redis-server", version)
 	}
 	return debian.Unpack(ctx, dir, version, progress, "redis-server", "redis-tools") // redis-tools contains the actual server binary

@@ -42,6 +42,20 @@ func TestInstallRefusesOldRelease(t *testing.T) {
 	}
 }
 
+func TestTheDefaultIsTheNewestReleaseThatTheMachineCanInstall(t *testing.T) {
+	offering := func(version string) string { return "echo ' redis-server | 5:" + version + "-1 | stable'" }
+	for want, programs := range map[string]map[string]string{
+		"7.0.15":      {"apt-cache": offering("7.0.15")},
+		newestOnConda: {"apt-cache": offering("7.0.15"), "mamba": ""},
+		"99.0.0":      {"apt-cache": offering("99.0.0"), "mamba": ""},
+	} {
+		onlyOnPath(t, programs)
+		if got, err := (System{}).Newest(t.Context()); got != want || err != nil {
+			t.Errorf("got %q and %v, want %s", got, err, want)
+		}
+	}
+}
+
 func TestInstallWithoutAptPointsToCondaForge(t *testing.T) {
 	onlyOnPath(t, nil)
 	_, err := systems.Install(t.Context(), "redis", System{}, "", io.Discard)
