@@ -47,8 +47,7 @@ func twinGaps(plan scenarios.Plan) []gap.Gap {
 	if why == "" {
 		return nil
 	}
-	const ways = "let a job of a Compose project create them, let the account read them, or describe them under target.settings"
-	return []gap.Gap{gap.New(gap.Unseen, gap.TopicsUnseen, "your own topics were not seen: "+why).WithSwitch(ways)}
+	return []gap.Gap{gap.New(gap.Unseen, gap.TopicsUnseen, "your own topics were not seen: "+why).WithSwitch(plan.Target.WaysToKnowTopics())}
 }
 
 // locateDangers names the owner's file for each setting that can lose messages or stall clients. Only a live run calls it,

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"strings"
 	"testing"
 
 	"pestle/internal/gap"
@@ -17,7 +18,8 @@ func TestTopicsThatWereNeitherSeenNorDescribedAreAGap(t *testing.T) {
 	}{
 		"unseen":             {unseen, nil, true},
 		"another setting":    {unseen, map[string]string{"compression": "s2"}, true},
-		"described":          {unseen, map[string]string{"storage": "file"}, false},
+		"described in part":  {unseen, map[string]string{"retention": "limits"}, true},
+		"described":          {unseen, map[string]string{"storage": "file", "retention": "limits"}, false},
 		"seen in part":       {&target.Twin{TopicKind: target.TopicKind{Topics: []string{"orders"}}, Unseen: "some are hidden"}, nil, false},
 		"Pestle's own topic": {nil, nil, false},
 	} {
@@ -25,6 +27,9 @@ func TestTopicsThatWereNeitherSeenNorDescribedAreAGap(t *testing.T) {
 		gaps := twinGaps(scenarios.Plan{Target: owners})
 		if (len(gaps) == 1 && gaps[0].Level() == gap.BlocksGate) != c.isGap {
 			t.Errorf("%s: got %v", name, gaps)
+		}
+		if c.isGap && !strings.Contains(gaps[0].Switch, "target.settings.storage (file, memory)") {
+			t.Errorf("%s: the advice is %q", name, gaps[0].Switch)
 		}
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/internal/format"
+	"pestle/internal/gap"
+	"pestle/reports"
 	"pestle/run/process"
 	"pestle/scenarios"
 	"pestle/systems/target"
@@ -49,9 +51,20 @@ func initFromConfig(cmd *cobra.Command, path string, asJSON bool) error {
 	for _, line := range scenarios.ConfigLines(&file.Config) {
 		fmt.Fprintln(out, format.Printable(line))
 	}
-	fmt.Fprintf(out, "\nCreated %s. To run it:\n%s  pestle run %s\n%s", name, installLine(file.Kind), name, assumptionsOf(name))
+	fmt.Fprintf(out, "\nCreated %s. To run it:\n%s  pestle run %s\n%s", name, installLine(file.Kind), name, assumptionsOf(name)+unseenTopicsOf(file))
 	if !process.Privileged() {
 		fmt.Fprintln(out, "The broker must be kept from the hosts and paths that the file names. "+process.HowToConfine)
 	}
 	return nil
+}
+
+// unseenTopicsOf returns a paragraph if the file does not show the owner's topics, or "".
+func unseenTopicsOf(file target.ConfigFile) string {
+	if file.Unseen == "" {
+		return ""
+	}
+	t := target.Target{Kind: file.Kind, Nodes: file.Nodes, Config: &file.Config}
+	text := "The test does not see your topics, because " + file.Unseen + ". The gate exits with 3 until you " + t.WaysToKnowTopics() +
+		". Its policy can also have accept: [" + gap.TopicsUnseen + "]."
+	return "\n" + reports.Wrap(text, 0) + "\n"
 }

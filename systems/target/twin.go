@@ -69,17 +69,6 @@ func (t Target) ChooseTwin(seen Observed, fixed Properties, seed uint64) Twin {
 	return twin
 }
 
-// WhyTopicsUnknown returns a clause if the owner's topics were not seen, and no setting of the scenario says how
-// they are stored. Otherwise it returns "".
-func (t Target) WhyTopicsUnknown() string {
-	k, _ := Find(t.Kind) // an unknown kind has no twin
-	describesStorage := func(s Setting) bool { return s.property != "" && s.property != "partitions" && !t.isOpen(s) }
-	if t.Twin == nil || len(t.Twin.Topics) > 0 || slices.ContainsFunc(k.Settings, describesStorage) {
-		return ""
-	}
-	return t.Twin.Unseen
-}
-
 // kindsOf groups the topics by their properties, the most dangerous kind first.
 func (t Target) kindsOf(seen Observed) (kinds []TopicKind) {
 	topics := slices.Clone(seen.Topics)

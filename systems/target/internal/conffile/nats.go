@@ -136,6 +136,7 @@ func (s *natsScanner) value(prefix string, depth int) error {
 }
 
 func finishNATS(c *copier) error {
+	c.Unseen = "a server's file has no streams"
 	const enabled = `jetstream(\.enabled?)?`
 	if s := c.last(enabled); s == nil {
 		c.note("The file does not turn JetStream on, so the test passes --jetstream.")
