@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,15 +20,17 @@ type load struct {
 	size      int // of each message, in bytes
 	producers int
 	window    int // unacknowledged publishes that each producer keeps
-	callers   int // if not 0, this many share each producer's client in place of a window
+	callers   int // if not 0, this many share the producers' clients in place of a window
 	consumers int // if not 0, the rate is that of the finished messages
 
 	topics      int // if not 0, the publishes go to this many topics in turn
 	connections int // if not 0, the producers take turns on this many connections
 
-	atFollower bool // the consumers connect to a node that does not lead the topic
+	everywhere bool // the clients are spread over all nodes, and not only at the leader
+	atFollower bool // the consumers connect to a node that does not deliver the channel's messages itself
 	backlog    int  // messages that are stored beforehand; the load lasts until they are finished
-	restart    bool // the servers are killed with the backlog, and must read it from the disk
+	cold       bool // the servers must read the backlog from the disk
+	restart    bool // the servers are killed with the backlog
 }
 
 // maxLoadBytes ends a load early, which bounds the disk space and memory that it takes.
@@ -41,9 +44,9 @@ func (c *servers) warmUp(l load) {
 	}
 }
 
-// measure prepares a load, and applies it at the topic's leader.
+// measure prepares a load, and applies it.
 func (c *servers) measure(l load) figures {
-	leader, follower := c.findLeader()
+	leader := c.findLeader()
 	to := destination{node: leader, payload: make([]byte, l.size), topics: []string{"t"}}
 	_, _ = rand.Read(to.payload) // never fails; random bytes cannot be compressed
 	if l.topics > 0 {
@@ -56,19 +59,34 @@ func (c *servers) measure(l load) figures {
 	if l.restart {
 		restart = c.restart(to)
 	}
+	if l.cold {
+		c.evictFiles()
+	}
 	if c.python != "" {
-		return c.runPython(l, leader)
+		return c.runPython(l, to)
 	}
 	if l.consumers == 0 && l.connections == 0 {
 		c.apply(l, *loadFor/4, to, to) // the servers' heaps and windows reach their sizes
 	}
 	from := to
+	if l.consumers > 0 && c.deliverer != nil {
+		from.node = c.findNode("the channel's leader", func() (string, error) { return c.deliverer(c.ctx, leader) })
+	}
 	if l.atFollower {
-		from.node = follower
+		from.node = c.after(from.node, 1)
 	}
 	f := c.apply(l, *loadFor, to, from)
 	f.restart = restart.Seconds()
 	return f
+}
+
+// place returns the destination of a load's client number i. If the clients cannot be spread evenly,
+// the leader gets fewer.
+func (c *servers) place(l load, to destination, i int) destination {
+	if l.everywhere {
+		to.node = c.after(to.node, 1+i)
+	}
+	return to
 }
 
 // apply runs a load on new connections.
@@ -107,7 +125,7 @@ func (c *servers) storeBacklog(to destination, messages int) {
 	p, err := open(to)
 	check(c.b, err)
 	defer p.close()
-	const window = 512
+	window := min(512, 1+(8<<20)/len(to.payload))
 	for sent, acked := 0, 0; acked < messages; {
 		more := min(window-(sent-acked), messages-sent)
 		check(c.b, p.send(more))
@@ -132,9 +150,7 @@ func (c *servers) restart(to destination) time.Duration {
 		defer p.close()
 		return publishOnce(p)
 	})
-	took := time.Since(began)
-	c.evictFiles() // what the start has read
-	return took
+	return time.Since(began)
 }
 
 func publishOnce(p peer) error {
@@ -151,7 +167,7 @@ func (c *servers) connectProducers(l load, to destination) (list []peer) {
 	count := max(l.producers, l.connections)
 	for i := range count {
 		to.next = i * len(to.topics) / count
-		p, err := c.open(to)
+		p, err := c.open(c.place(l, to, i))
 		check(c.b, err)
 		check(c.b, p.send(1))
 		list = append(list, p)
@@ -191,20 +207,18 @@ func (c *servers) run(l load, length time.Duration, connections []peer, from des
 			end()
 		}
 	}
-	for i := range l.producers {
+	for i := range l.callers {
+		start(func() error { return callRepeatedly(ctx, connections[i%l.producers].(caller), noteSent) })
+	}
+	for i := 0; i < l.producers && l.callers == 0; i++ {
 		own := connections[i*len(connections)/l.producers : (i+1)*len(connections)/l.producers]
-		for range l.callers {
-			start(func() error { return callRepeatedly(ctx, own[0].(caller), noteSent) })
-		}
-		if l.callers == 0 {
-			start(func() error { return produce(ctx, own, l.window, noteSent) })
-		}
+		start(func() error { return produce(ctx, own, l.window, noteSent) })
 	}
 	if c.oneConsumer {
 		l.consumers = min(l.consumers, 1)
 	}
-	for range l.consumers {
-		start(func() error { return consume(ctx, c.open, from, noteTaken) })
+	for i := range l.consumers {
+		start(func() error { return consume(ctx, c.open, c.place(l, from, i), noteTaken) })
 	}
 	clients.Wait()
 	if l.consumers > 0 {
@@ -260,8 +274,12 @@ func consume(ctx context.Context, open opener, from destination, note func(int))
 }
 
 // runPython applies a load of callers, or consumes a backlog, with a Python library.
-func (c *servers) runPython(l load, at systems.Node) figures {
-	python := exec.CommandContext(c.ctx, "python3", "-B", "testdata/speed.py", c.python, at.TCP,
+func (c *servers) runPython(l load, to destination) figures {
+	var addresses []string
+	for i := range max(l.producers, l.consumers) {
+		addresses = append(addresses, c.place(l, to, i).node.TCP)
+	}
+	python := exec.CommandContext(c.ctx, "python3", "-B", "testdata/speed.py", c.python, strings.Join(addresses, ","),
 		fmt.Sprint(l.size), fmt.Sprint(l.callers), fmt.Sprint(loadFor.Seconds()), fmt.Sprint(l.backlog))
 	python.Stderr = os.Stderr
 	output, err := python.StdoutPipe()

@@ -253,6 +253,20 @@ func addNATSSubjects(ctx context.Context, n systems.Node, _ []string) error {
 	return err
 }
 
+// findNATSDeliverer returns the name of the consumer's leader, which need not lead the stream.
+func findNATSDeliverer(ctx context.Context, n systems.Node) (string, error) {
+	p, err := openNATS(destination{node: n})
+	if err != nil {
+		return "", err
+	}
+	defer p.close()
+	consumer, err := p.(*natsPeer).js.Consumer(ctx, "t", "ch")
+	if err != nil {
+		return "", err
+	}
+	return consumer.CachedInfo().Cluster.Leader, nil
+}
+
 func (p *natsPeer) close() { p.conn.Close() }
 
 // redisPeer speaks Redis' protocol.

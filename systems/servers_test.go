@@ -164,19 +164,31 @@ func (c *servers) createTopic(ctx context.Context) error {
 	return errors.Join(create(""), create("ch"))
 }
 
-// findLeader returns the topic's leader, and another node if there is one.
-func (c *servers) findLeader() (leader, follower systems.Node) {
+// findLeader returns the topic's leader.
+func (c *servers) findLeader() systems.Node {
+	return c.findNode("the topic's leader", func() (string, error) { return c.system.Survey(c.ctx, c.at.Nodes, "t").Leader, nil })
+}
+
+// findNode asks for the name of the node with a role, until it gets one.
+func (c *servers) findNode(role string, ask func() (string, error)) systems.Node {
 	nodes, at := c.at.Nodes, 0
-	if len(nodes) > 1 {
-		c.retry("find the leader", func() error {
-			name := c.system.Survey(c.ctx, nodes, "t").Leader
-			if at = slices.IndexFunc(nodes, func(n systems.Node) bool { return n.Name == name }); at < 0 {
-				return fmt.Errorf("the topic's leader is %q", name)
-			}
-			return nil
-		})
+	if len(nodes) == 1 {
+		return nodes[0]
 	}
-	return nodes[at], nodes[(at+1)%len(nodes)]
+	c.retry("find "+role, func() error {
+		name, err := ask()
+		at = slices.IndexFunc(nodes, func(n systems.Node) bool { return n.Name == name })
+		if err == nil && at < 0 {
+			return fmt.Errorf("no node is named %q", name)
+		}
+		return err
+	})
+	return nodes[at]
+}
+
+// after returns the node that comes some places after n, in a circle.
+func (c *servers) after(n systems.Node, places int) systems.Node {
+	return c.at.Nodes[(n.Number-1+places)%len(c.at.Nodes)]
 }
 
 func (c *servers) retry(what string, attempt func() error) {

@@ -3,6 +3,7 @@ package systems_test
 import (
 	"flag"
 	"fmt"
+	"math"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -103,7 +104,7 @@ func (c comparison) report(b *testing.B, rounds [2][]figures) (rows string) {
 	fmt.Printf("%s: {messages/s, µs of the servers, µs of the clients, s to restart}\n  ours   %.2f\n  theirs %.2f\n", b.Name(), rounds[0], rounds[1])
 	ours, theirs := medianOf(rounds[0]), medianOf(rounds[1])
 	row := func(title, ours, theirs string, ratio float64) {
-		rows += fmt.Sprintf("| %s | %s | %d | %s | %s | %s | %.2f |\n", title, formatSize(c.load.size), c.nodes, c.theirs.title, ours, theirs, ratio)
+		rows += fmt.Sprintf("| %s | %s | %d | %s | %s | %s | %s |\n", title, formatSize(c.load.size), c.nodes, c.theirs.title, ours, theirs, formatRatio(ratio))
 	}
 	row(c.title, ours.String(), theirs.String(), ours.rate/theirs.rate)
 	if c.load.restart {
@@ -130,6 +131,12 @@ func withCommas(n float64, decimals int) string {
 		text = text[:i] + "," + text[i:]
 	}
 	return text
+}
+
+// formatRatio rounds to two digits, because the rounds differ by more than the third.
+func formatRatio(ratio float64) string {
+	rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.1e", ratio), 64) // the text is a number
+	return strconv.FormatFloat(rounded, 'f', max(0, 1-int(math.Floor(math.Log10(rounded)))), 64)
 }
 
 func formatSize(bytes int) string {

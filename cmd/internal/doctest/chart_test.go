@@ -34,6 +34,7 @@ func TestGeneratedPerformanceChart(t *testing.T) {
 // comparison is one bar of the chart.
 type comparison struct {
 	system, load string
+	label        string  // the ratio as the table has it
 	ratio        float64 // above 1 if Pestle is faster
 }
 
@@ -50,7 +51,7 @@ func readComparisons(t *testing.T, page string) (list []comparison) {
 		if err != nil || len(cells) != 7 {
 			t.Fatalf("the row %q does not have seven cells that end with a ratio", line)
 		}
-		list = append(list, comparison{cells[3], strings.ReplaceAll(cells[0], "`", "") + ", " + cells[1], ratio})
+		list = append(list, comparison{cells[3], strings.ReplaceAll(cells[0], "`", "") + ", " + cells[1], cells[6], ratio})
 	}
 	return list
 }
@@ -79,7 +80,7 @@ func drawChart(list []comparison) string {
 		}
 		text(labels, y, end, c.load)
 		fmt.Fprintf(&b, "<rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"12\" fill=\"%s\"/>\n", one+min(0, length), y-10, max(1, length, -length), color)
-		text(one+max(doubling, length)+5, y, "", fmt.Sprintf("%.2f×", c.ratio))
+		text(one+max(doubling, length)+5, y, "", c.label+"×")
 		y += row
 	}
 	for i, label := range []string{"1×", "2×"} {
