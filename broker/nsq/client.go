@@ -188,6 +188,7 @@ func NewClient(cfg ClientConfig) *Client {
 		panic(fmt.Sprintf("nsq: encode IDENTIFY: %v", err)) // cannot happen: the struct holds only numbers, strings and bools
 	}
 	c := &Client{
+		in:          inbox{kept: clientCapacity},
 		cfg:         cfg,
 		out:         []byte(Magic),
 		held:        make(map[MessageID]struct{}),
@@ -350,7 +351,7 @@ func (c *Client) Unsent() int { return len(c.out) }
 // that announces a layer, they belong to that layer.
 func (c *Client) TakeInput() []byte {
 	rest := c.in.bytes()
-	c.in = inbox{}
+	c.in = inbox{kept: clientCapacity}
 	return rest
 }
 

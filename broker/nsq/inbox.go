@@ -6,6 +6,10 @@ import "pestle/broker/internal/spare"
 // typical read, yet is small enough to allow many idle connections.
 const keptCapacity = 64 << 10
 
+// clientCapacity is the same for a client, which has few connections. A consumer of a backlog would otherwise
+// allocate a buffer for nearly every read.
+const clientCapacity = 512 << 10
+
 // A command gets a buffer of its declared size once more than trustedAfter bytes of it have arrived,
 // which is when the server counts that size against its memory budget. The buffer has room for the
 // read that ends the command.
@@ -17,6 +21,7 @@ type inbox struct {
 	used int // consumed bytes at the start of buf
 
 	spares *spare.Pool // has the buffers above keptCapacity; may be nil
+	kept   int         // replaces keptCapacity as the largest buffer that an empty inbox keeps, if it is larger
 }
 
 // expect makes room for a command of size bytes, whose start is all that the inbox holds, before it gets
@@ -63,7 +68,7 @@ func (b *inbox) release() {
 	if b.used < len(b.buf) {
 		return
 	}
-	if cap(b.buf) > keptCapacity {
+	if cap(b.buf) > max(keptCapacity, b.kept) {
 		b.offer(b.buf)
 		b.buf = nil
 	}
