@@ -26,9 +26,11 @@ const (
 	// CPU from the goroutines that read the journal and write to consumers.
 	streamRead = 16 << 10
 
-	// maxWrite is the size limit of one socket write, in bytes. Small writes let the broker
+	// maxWrite is the size limit of a socket write that may block, in bytes. Small writes let the broker
 	// see that a slow client is making progress, well within a heartbeat interval.
 	maxWrite = 64 << 10
+	// maxBurst is the size limit of a write that does not block.
+	maxBurst = 512 << 10
 
 	// keepOut is the largest output buffer kept for the next batch.
 	keepOut = 64 << 10
@@ -231,8 +233,8 @@ func (c *conn) forward(data []byte) {
 // Release signals the reader goroutine that the event loop has processed the input it read.
 func (c *conn) Release() { c.consumed <- struct{}{} }
 
-// write is the writer goroutine. It sends the queued output in chunks of at most maxWrite
-// bytes, and reports each chunk to the event loop.
+// write is the writer goroutine. It sends the queued output in chunks, and reports each
+// chunk to the event loop.
 func (c *conn) write() {
 	if idle := c.writeUntilIdle(); !idle {
 		close(c.writerGone)
@@ -265,7 +267,7 @@ func (c *conn) writeUntilIdle() (idle bool) {
 			spare = nil
 		}
 		for !out.empty() {
-			n, err := poll.WriteBuffers(c.destination(), out.next())
+			n, err := out.writeSome(c.destination())
 			if n > 0 {
 				c.post(step.Event{Kind: step.EvSent, N: int(n)})
 			}

@@ -1,6 +1,11 @@
 package server
 
-import "net"
+import (
+	"io"
+	"net"
+
+	"pestle/broker/internal/poll"
+)
 
 // output holds the bytes that a connection has yet to send. It refers to the bodies that
 // connections share, and has its own copy of everything else.
@@ -23,18 +28,44 @@ func (o *output) add(data []byte, shared bool) {
 	o.front = append(o.front, data)
 }
 
-// next removes and returns the first bytes, at most maxWrite of them.
-func (o *output) next() (chunk net.Buffers) {
-	for room := maxWrite; room > 0 && !o.empty(); {
-		from := &o.tail
-		if len(o.front) > 0 {
-			from = &o.front[0]
+// first returns the first bytes, at most limit of them.
+func (o *output) first(limit int) (chunk net.Buffers) {
+	for _, part := range o.front {
+		if limit == 0 || len(chunk) == maxParts {
+			return chunk
 		}
-		n := min(room, len(*from))
-		chunk, *from, room = append(chunk, (*from)[:n]), (*from)[n:], room-n
-		if len(o.front) > 0 && len(o.front[0]) == 0 {
-			o.front[0], o.front = nil, o.front[1:]
-		}
+		n := min(limit, len(part))
+		chunk, limit = append(chunk, part[:n]), limit-n
+	}
+	if n := min(limit, len(o.tail)); n > 0 {
+		chunk = append(chunk, o.tail[:n])
 	}
 	return chunk
+}
+
+// maxParts keeps a write below the system's limit on the number of its buffers.
+const maxParts = 512
+
+// remove removes the first n bytes.
+func (o *output) remove(n int) {
+	for len(o.front) > 0 && len(o.front[0]) <= n {
+		n -= len(o.front[0])
+		o.front[0], o.front = nil, o.front[1:]
+	}
+	if len(o.front) > 0 {
+		o.front[0] = o.front[0][n:]
+	} else {
+		o.tail = o.tail[n:]
+	}
+}
+
+// writeSome writes and removes as much as w accepts at once. If that is nothing, it waits until w has
+// accepted maxWrite bytes, or all.
+func (o *output) writeSome(w io.Writer) (n int64, err error) {
+	n = poll.WriteWithoutWaiting(w, o.first(maxBurst))
+	if n == 0 {
+		n, err = poll.WriteBuffers(w, o.first(maxWrite))
+	}
+	o.remove(int(n))
+	return n, err
 }

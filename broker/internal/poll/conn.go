@@ -132,9 +132,7 @@ func WriteBuffers(w io.Writer, buffers net.Buffers) (n int64, err error) {
 		return buffers.WriteTo(w)
 	}
 	err = c.sock.use(func(h handle) error {
-		if file, ok := h.(*os.File); ok {
-			n = writeGathered(file, &buffers)
-		}
+		n = writeGathered(h, &buffers)
 		rest, err := buffers.WriteTo(h)
 		n += rest
 		return err
@@ -142,9 +140,25 @@ func WriteBuffers(w io.Writer, buffers net.Buffers) (n int64, err error) {
 	return n, err
 }
 
+// WriteWithoutWaiting writes as much of buffers as w accepts at once, and modifies them. That is nothing
+// unless w is a Conn. It leaves errors to the next write.
+func WriteWithoutWaiting(w io.Writer, buffers net.Buffers) (n int64) {
+	if c, ok := w.(*Conn); ok {
+		_ = c.sock.use(func(h handle) error {
+			n = writeGathered(h, &buffers)
+			return nil
+		})
+	}
+	return n
+}
+
 // writeGathered writes as much as the socket accepts without blocking, and removes that from buffers. It
 // leaves errors to the write of the rest.
-func writeGathered(socket *os.File, buffers *net.Buffers) (n int64) {
+func writeGathered(h handle, buffers *net.Buffers) (n int64) {
+	socket, ok := h.(syscall.Conn)
+	if !ok {
+		return 0
+	}
 	raw, err := socket.SyscallConn()
 	if err != nil {
 		return 0
