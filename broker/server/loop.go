@@ -245,6 +245,9 @@ func (l *loop) handleMessage(now step.Time, m *message) error {
 	if n := cap(m.written); n > cap(l.fx.Spare) && n <= maxReusedWrite && !m.shared {
 		l.fx.Spare = m.written
 	}
+	if m.buffer != nil {
+		defer l.disk.Release(m.buffer)
+	}
 	l.unsynced += m.inputSize()
 	switch m.event.Kind {
 	case 0:
@@ -268,8 +271,6 @@ func (l *loop) handleMessage(now step.Time, m *message) error {
 		defer m.frame.Recycle()
 	case step.EvSynced:
 		l.syncing = false
-	case step.EvRead:
-		defer l.disk.Release(m.buffer)
 	case step.EvCreated:
 		l.creating--
 	case step.EvRequest:

@@ -121,6 +121,10 @@ type journalFile struct {
 	owner *descriptors
 	name  string
 
+	// These two fields belong to the goroutine that executes the reads.
+	size        int64 // 0 until the file is complete and has been read ahead
+	readAheadTo int64 // the blocks before this position have had their turn
+
 	// The following fields are guarded by owner.mu.
 	file   File // nil while the file has no descriptor
 	users  int  // operations in progress

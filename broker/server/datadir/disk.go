@@ -70,6 +70,7 @@ type Disk struct {
 	Reads   *queue.Queue[step.Effect]
 
 	descriptors *descriptors // the same value as fs
+	ahead       blockCache
 
 	mu     sync.Mutex
 	files  map[uint64]*journalFile // all journal files, by sequence number
@@ -85,7 +86,7 @@ type Done struct {
 	Event   step.Event // event for the core; Kind is 0 if there is none
 	Written []byte     // buffer of a completed FxWrite
 	Shared  bool       // Written must not be reused
-	Buffer  []byte     // holds the data of this read and of earlier ones; pass it to Release after this event
+	Buffer  []byte     // holds the data of earlier reads, or of this one; pass it to Release after this result
 	Fault   error      // fatal disk error for which the core has no event
 }
 
@@ -96,7 +97,9 @@ func New(fs FS, report func(...Done)) *Disk { return NewTuned(fs, report, Tuning
 func NewTuned(fs FS, report func(...Done), tuning Tuning) *Disk {
 	tuning = tuning.withDefaults()
 	limited := &descriptors{FS: fs, maxOpen: tuning.OpenFiles, pause: tuning.Pause}
+	uncached, _ := fs.(uncachedReader)
 	return &Disk{
+		ahead:  blockCache{source: uncached},
 		tuning: tuning,
 		fs:     limited, descriptors: limited, report: report, Times: newDiskTimes(), files: map[uint64]*journalFile{},
 		Changes: queue.New[step.Effect](), Making: queue.New[step.Effect](), Reads: queue.New[step.Effect](),
@@ -288,6 +291,7 @@ func (d *Disk) Write(n uint64, at int64, data []byte) error {
 		return fmt.Errorf("write journal file %s: it does not exist", FileName(n))
 	}
 	defer d.recordWrite(time.Now())
+	d.ahead.current.Store(n)
 	d.written.Add(int64(len(data)))
 	if _, err := f.WriteAt(data, at); err != nil {
 		return fmt.Errorf("write %d bytes at offset %d of journal file %s: %w", len(data), at, FileName(n), err)

@@ -2,6 +2,7 @@ package datadir
 
 import (
 	"fmt"
+	"time"
 
 	"pestle/broker/step"
 )
@@ -15,8 +16,16 @@ const (
 // Read executes queued reads until stop is closed.
 func (d *Disk) Read(stop <-chan struct{}) {
 	var batch []step.Effect
+	var trim <-chan time.Time // nil while nothing is read ahead
 	for {
+		if trim == nil && len(d.ahead.blocks) > 0 {
+			trim = time.After(blockLife)
+		}
 		select {
+		case <-trim:
+			d.retireIdleBlocks()
+			trim = nil
+			continue
 		case <-d.Reads.Wake:
 		case <-stop:
 			return
@@ -42,7 +51,8 @@ func countNeighbors(batch []step.Effect) int {
 		previous, next := &batch[i-1], &batch[i]
 		gap := next.Offset - (previous.Offset + previous.N)
 		isNeighbor := next.File == first.File && gap >= 0 && gap <= maxGap
-		if !isNeighbor || next.Offset+next.N-first.Offset > maxSpan {
+		isInBlock := (next.Offset+next.N-1)/blockSize == first.Offset/blockSize // see readSpan
+		if !isNeighbor || !isInBlock || next.Offset+next.N-first.Offset > maxSpan {
 			return i
 		}
 	}
@@ -52,12 +62,12 @@ func countNeighbors(batch []step.Effect) int {
 // readNeighbors serves reads with one call, if that succeeds.
 func (d *Disk) readNeighbors(reads []step.Effect) {
 	first, last := &reads[0], &reads[len(reads)-1]
-	span, err := d.ReadAt(first.File, first.Offset, last.Offset+last.N-first.Offset)
+	span, buffer, err := d.readSpan(first.File, first.Offset, last.Offset+last.N-first.Offset)
 	if err != nil {
 		d.report(d.locateFailure(reads, err)...)
 		return
 	}
-	d.report(splitSpan(reads, span)...)
+	d.report(splitSpan(reads, span, buffer)...)
 }
 
 // locateFailure tries each read of a failed call alone, so that a bad sector costs only the message that
@@ -79,14 +89,14 @@ func (d *Disk) locateFailure(reads []step.Effect, failure error) (results []Done
 }
 
 // splitSpan returns the results of reads, given the bytes from the start of the first to the end of the last.
-func splitSpan(reads []step.Effect, span []byte) []Done {
+func splitSpan(reads []step.Effect, span, buffer []byte) []Done {
 	results := make([]Done, len(reads))
 	for i := range reads {
 		start := reads[i].Offset - reads[0].Offset
 		end := start + reads[i].N
 		results[i] = newDone(step.EvRead, &reads[i], span[start:end:end], nil)
 	}
-	results[len(results)-1].Buffer = span
+	results[len(results)-1].Buffer = buffer
 	return results
 }
 
