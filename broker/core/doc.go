@@ -138,6 +138,10 @@
 //     ahead for them: 960 KiB for each, and 16 MiB for all together; the others keep the limit
 //     above. A consumer's share returns once it has slowed down and has read its output, or is
 //     disconnected.
+//   - Messages that a follower reads from its own journal for its consumers: 16 MiB; the leader
+//     sends the others.
+//   - Journal files that are read ahead: 16 MiB, for up to a second after their last use; the
+//     others are read through the kernel's cache. Up to 12 MiB of buffers stay for later reads.
 //   - Idempotency keys of a topic with a window: max_keys times about 100 bytes, and 35 bytes at
 //     the start of each journal file; the topic forgets its oldest keys.
 //   - Idempotency keys from the last 30 s, of the topics without a window: 1,048,576 for each data

@@ -82,7 +82,7 @@ func (r *Recovery) reset() {
 	c.peers = cluster.New(loop, shared, c.writer)
 	c.consensus = consensus.New(loop, shared, c.writer, c.peers, above{c})
 	c.delivery = delivery.New(loop, shared, c.writer, c.consensus)
-	c.relay = relay.New(loop, shared, c.peers, c.consensus, c.delivery)
+	c.relay = relay.New(loop, shared, c.writer, c.peers, c.consensus, c.delivery)
 	c.clients = client.New(loop, shared, c.writer, c.peers, c.consensus, c.delivery, c.relay)
 	*r = Recovery{OnStore: r.OnStore, cfg: r.cfg, anyNode: r.anyNode, c: c, reader: journal.Reader{Origin: r.cfg.Origins.File}, found: positions{}, copies: positions{}, unused: positions{}}
 }

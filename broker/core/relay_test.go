@@ -236,7 +236,9 @@ func TestRequeueWhileANewLeaderSchedulesIsDeliveredOnce(t *testing.T) {
 // A new leader adopts a lease while the message's index page is only on disk. When the consumer leaves, the
 // message returns to its place after the older ones.
 func TestAdoptedMessageKeepsItsPlace(t *testing.T) {
-	c := newRelayRigs(t, step.Config{FileSize: 16 << 10, CacheBytes: 1, Thresholds: step.Thresholds{MinSegment: 1, MaxSegment: 2, HotChunks: 1}}, 1)
+	cfg := step.Config{FileSize: 16 << 10, CacheBytes: 1, Thresholds: step.Thresholds{MinSegment: 1, MaxSegment: 2, HotChunks: 1}}
+	cfg.InitialLevel = state.Level4 // At later levels, the follower would read that page for its own consumer.
+	c := newRelayRigs(t, cfg, 1)
 	for i := range 60 {
 		c.publish(c.lead, "OK", fmt.Sprint(i))
 		if i >= 10 {

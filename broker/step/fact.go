@@ -55,14 +55,15 @@ type Fact struct {
 	Channel   uint32 // For FactApplied, the channel that the entry opened, or 0.
 	Offset    uint64 // For FactApplied, the first offset that the entry stored or that the opened channel receives.
 
-	Attempts uint16
-	Delay    int64  // In ns.
-	Client   string // Name of the client, which is the same for all of its connections.
-	Consumer FactConsumer
-	Shares   bool // The consumer may also hold messages of other partitions.
-	Answer   Answer
-	Reason   string
-	Credit   int64 // For FactExpired, the number of messages that consumers have asked for and not received.
+	Attempts    uint16
+	Delay       int64  // In ns.
+	Client      string // Name of the client, which is the same for all of its connections.
+	Consumer    FactConsumer
+	Shares      bool // The consumer may also hold messages of other partitions.
+	IsReference bool // For FactSent, the consumer's node reads the message, and gives it back if it has a time to live.
+	Answer      Answer
+	Reason      string
+	Credit      int64 // For FactExpired, the number of messages that consumers have asked for and not received.
 
 	Timeout, MaxTimeout int64 // The length of the consumer's leases, and its limit after TOUCH, in ns.
 	Started, Until      int64 // For FactAdopted, the monotonic times of the lease.

@@ -24,6 +24,8 @@ type Consumer struct {
 	// Skipping is set while the node finishes messages outside the client's sample. Those say
 	// nothing about the client's speed.
 	Skipping bool
+	// TakesReferences means that the consumer's node reads a message itself if it is not in memory here.
+	TakesReferences bool
 
 	Channel  *Channel // subscribed channel, or nil
 	Ready    int64    // the client's RDY count: the most messages it accepts in flight
@@ -63,7 +65,8 @@ type Client interface {
 	// bytes that are already queued for it.
 	Takes(queued int64) bool
 	// Message sends a message to the client, given its stored bytes and their checksum; see
-	// state.Open.
+	// state.Open. The bytes are valid only during the call. They are empty in a reference; see
+	// Consumer.TakesReferences.
 	Message(log int64, attempts uint16, id nsq.MessageID, stored []byte, sum uint32)
 	// Timeout returns the time that the client has to finish a message, in ns.
 	Timeout() int64

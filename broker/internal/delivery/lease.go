@@ -111,12 +111,17 @@ func (c *Delivery) deliver(now step.Time, it *item, cn *Consumer, fx *step.Effec
 	cn.outbox = append(cn.outbox, it)
 	it.queued = int64(m.Size) + int64(nsq.MessageFrame)
 	cn.addQueued(it.queued)
-	it.uncounted = (m.Body == nil || len(cn.outbox) > 1) && c.correctsAttempts(ch)
+	isReference := m.Body == nil && cn.TakesReferences && !m.IsPlaceholder()
+	needsRead := m.Body == nil && !isReference
+	it.uncounted = (needsRead || len(cn.outbox) > 1) && c.correctsAttempts(ch)
 	c.noteDelivery(now, it, m.Due)
-	if m.Body == nil {
+	switch {
+	case needsRead:
 		it.body = nil
 		c.readBody(it, fx)
-	} else {
+	case isReference:
+		it.body = []byte{}
+	default:
 		it.body = c.writer.OwnBody(&ch.part.Messages, it.offset)
 	}
 	c.flushOutbox(now, cn, fx)

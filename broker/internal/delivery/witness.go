@@ -35,6 +35,7 @@ func (c *Delivery) witness(kind step.FactKind, it *item, cn *Consumer, delay int
 	}
 	f := c.fact(kind, it.ch, cn)
 	f.Offset, f.Attempts, f.Delay, f.Started, f.Until = it.offset, it.Attempts, delay, it.started, it.lease.At
+	f.IsReference = kind == step.FactSent && len(it.body) == 0
 	if kind == step.FactAssigned {
 		f.Client = cn.clientName()
 	}

@@ -81,6 +81,8 @@ const (
 	DelayedMessageSpared    // A trim passed over a delayed message.
 	LifetimeOnDisk          // A sweep had to read the time to live of a message.
 	RelayOverflow           // A relayed message found no room in its connection.
+	ReferenceResolved       // A consumer's node took a relayed message from its own journal.
+	ReferenceDeclined       // That node could not, and asked the leader for whole messages.
 
 	end
 	firstCheck = DyingMessageGone
@@ -156,6 +158,8 @@ func names() [end]string {
 		DelayedMessageSpared:    "delayed-message-spared",
 		LifetimeOnDisk:          "lifetime-on-disk",
 		RelayOverflow:           "relay-overflow",
+		ReferenceResolved:       "reference-resolved",
+		ReferenceDeclined:       "reference-declined",
 	}
 }
 

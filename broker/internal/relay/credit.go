@@ -40,6 +40,8 @@ type loan struct {
 	hungry        bool
 	reviewed      bool // the tap is in loans.review
 	clogged       bool // the tap is in loans.clogged
+
+	takesReferences bool // the leader was last told that it may send references
 }
 
 // allowance is what a leader may send in one round, in total.
@@ -156,6 +158,7 @@ func (r *Relay) lend(s *Subscription) {
 	r.reviewUnused(s)
 	for _, t := range s.review {
 		if t.reviewed = false; t.open {
+			r.offerLocalReads(t)
 			r.tell(t)
 		}
 	}

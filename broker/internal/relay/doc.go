@@ -1,7 +1,7 @@
 // Package relay lets a consumer receive messages at any node. The node that holds the
 // connection, the consumer's home, owns its RDY count and lends it as credit to the leaders
-// of the topic's partitions. The leaders send whole stored messages back, and the home times
-// their leases and responds to FIN, REQ and TOUCH.
+// of the topic's partitions. The leaders send messages back, and the home times their leases and
+// responds to FIN, REQ and TOUCH. The home reads a backlog from its own journal (local.go).
 //
 // A home has one session with the leader of each data group. A session is a reliable byte
 // stream in both directions, and lasts for at most one term. When it ends, the home regains
@@ -13,7 +13,7 @@
 // served by package delivery directly, unless it pulls or limits its bytes. So is every
 // subscription below feature level 2.
 //
-//	r := relay.New(loop, shared, peers, consensus, delivery)
+//	r := relay.New(loop, shared, writer, peers, consensus, delivery)
 //	r.Subscribe(&sub, conn, &consumer, topic, channel)
 //	r.SetReady(&sub, 10)
 //	r.Receive(now, from, group, body, fx) // an item from another node

@@ -275,6 +275,8 @@ func (p *proxy) handle(now step.Time, rec *record, fx *step.Effects) {
 		p.marked = false
 	case verbReject:
 		d.GiveBack(now, cn, id, step.Answer{Action: step.Reject, Reason: rec.reason})
+	case verbReferences:
+		cn.TakesReferences = rec.flag
 	case verbAlone:
 		p.marked = true
 	case verbTimeOut:

@@ -194,7 +194,7 @@ func (r *Relay) hangUp(g *group, reason string, fx *step.Effects) {
 }
 
 // receiveAsHome handles a segment from a group's leader.
-func (r *Relay) receiveAsHome(now step.Time, from uint64, g *group, s segment) error {
+func (r *Relay) receiveAsHome(now step.Time, from uint64, g *group, s segment, fx *step.Effects) error {
 	if from != g.lead || s.session != g.session {
 		return nil
 	}
@@ -213,7 +213,7 @@ func (r *Relay) receiveAsHome(now step.Time, from uint64, g *group, s segment) e
 			return err
 		}
 		if r.Work++; g.taps[x.tap] != nil && g.taps[x.tap].open {
-			r.handleAsHome(now, g.taps[x.tap], &x)
+			r.receiveInOrder(now, g.taps[x.tap], &x, fx)
 		}
 	}
 	return nil

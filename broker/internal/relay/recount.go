@@ -70,6 +70,9 @@ func (r *Relay) Leftover() string {
 	if len(r.audiences) > 0 {
 		return fmt.Sprintf("subscriptions to %d channels", len(r.audiences))
 	}
+	if r.waitingBytes != 0 {
+		return fmt.Sprintf("%d bytes of relayed messages that wait for a read", r.waitingBytes)
+	}
 	for _, g := range r.groups {
 		if len(g.taps)+len(g.finished) > 0 {
 			return fmt.Sprintf("%d subscriptions and the finishes of %d channels in group %d", len(g.taps), len(g.finished), g.id)

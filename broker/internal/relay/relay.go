@@ -10,6 +10,7 @@ import (
 	"pestle/broker/internal/codec"
 	"pestle/broker/internal/consensus"
 	"pestle/broker/internal/delivery"
+	"pestle/broker/internal/storage"
 	"pestle/broker/state"
 	"pestle/broker/step"
 )
@@ -23,6 +24,7 @@ const peerWindow = 1 << 20
 type Relay struct {
 	*step.Loop
 	*state.Shared
+	writer    *storage.Writer
 	peers     *cluster.Peers
 	consensus *consensus.Consensus
 	delivery  *delivery.Delivery
@@ -32,6 +34,8 @@ type Relay struct {
 	changed   []*Subscription       // subscriptions whose credit must be redistributed
 	ticked    uint64                // value of Loop.Ticks at the last periodic work
 	loopback  []looped              // segments that this node has sent to itself
+
+	waitingBytes int64 // sum of waitingRecord.booked
 }
 
 // group is the state of one data group: the session with its leader, and the sessions that
@@ -49,8 +53,8 @@ type looped struct {
 }
 
 // New returns a Relay without subscriptions.
-func New(loop *step.Loop, shared *state.Shared, peers *cluster.Peers, consensus *consensus.Consensus, delivery *delivery.Delivery) *Relay {
-	return &Relay{Loop: loop, Shared: shared, peers: peers, consensus: consensus, delivery: delivery, audiences: map[uint32]*list.List{}}
+func New(loop *step.Loop, shared *state.Shared, writer *storage.Writer, peers *cluster.Peers, consensus *consensus.Consensus, delivery *delivery.Delivery) *Relay {
+	return &Relay{Loop: loop, Shared: shared, writer: writer, peers: peers, consensus: consensus, delivery: delivery, audiences: map[uint32]*list.List{}}
 }
 
 func (r *Relay) group(id uint32) *group {
@@ -110,7 +114,7 @@ func (r *Relay) receive(now step.Time, from uint64, g *group, s segment, fx *ste
 	if s.kind == toLeader {
 		return r.receiveAsLeader(now, from, g, s, fx)
 	}
-	return r.receiveAsHome(now, from, g, s)
+	return r.receiveAsHome(now, from, g, s, fx)
 }
 
 // Run follows leader changes, does the periodic work once per tick, and calls Exchange.

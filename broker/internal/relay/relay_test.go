@@ -28,6 +28,7 @@ func sampleRecords() []record {
 		{verb: verbPostpone, tap: 1, claim: at, timeout: 90_000},
 		{verb: verbReject, tap: 1, claim: at, reason: "no such customer"},
 		{verb: verbMessage, tap: 1, round: 2, claim: claim, reported: 2, logTime: 1e18, sum: 77, stored: []byte("body")},
+		{verb: verbReferences, tap: 1, flag: true},
 		{verb: verbHungry, tap: 1, flag: true},
 		{verb: verbDropped, tap: 1},
 		{verb: verbLate, tap: 1, claim: at, flag: true},

@@ -52,6 +52,7 @@ type tap struct {
 	held  list.List // *lease, in delivery order
 	owed  []answer  // answers that no leader has been sent
 	loan
+	local localReads
 
 	finishing []*lapse // the late finishes of a pool that await the leader's response, in order
 }
@@ -252,6 +253,7 @@ func (r *Relay) serveDirectly(now step.Time, t *tap) {
 // disconnect takes back a tap's credit when its session ends.
 func (r *Relay) disconnect(t *tap) {
 	t.endLateFinishes(len(t.finishing), nsq.CodeNoAnswer)
+	r.dropWaiting(t)
 	if t.open {
 		r.setHungry(t, false)
 		r.setLent(t, 0)
@@ -322,6 +324,7 @@ func (r *Relay) Leave(s *Subscription, fx *step.Effects) {
 			r.Deadlines.Cancel(&e.Value.(*lease).timer)
 		}
 		t.endLateFinishes(len(t.finishing), nsq.CodeNoAnswer)
+		r.dropWaiting(t)
 		delete(t.group.taps, t.id)
 	}
 	id := s.taps[0].ch.State.ID

@@ -70,13 +70,14 @@ const (
 	verbPing                       // keeps an idle session open
 	verbPostpone                   // tap, claim (offset), timeout (the delay); needs feature level 3
 	verbReject                     // tap, claim (offset), reason; needs feature level 3
+	verbReferences                 // tap, flag (the leader may omit stored messages; see local.go); needs feature level 5
 )
 
 // The records that a leader sends to a home. A home also sends verbAlone, before the verbTimeOut of a
 // message that may have to be delivered alone; see delivery.TimeOutInBatch.
 // Before a verbPostpone, it says that the message keeps its place.
 const (
-	verbMessage verb = iota + 32 // tap, round, claim, reported, logTime, sum, stored
+	verbMessage verb = iota + 32 // tap, round, claim, reported, logTime, sum, stored (empty in a reference)
 	verbHungry                   // tap, flag
 	verbDropped                  // tap: the channel was emptied or repositioned
 	verbLate                     // tap, claim (offset), flag (the late FIN was accepted)
@@ -134,7 +135,7 @@ func (r *record) appendTo(dst []byte) []byte {
 		dst = codec.AppendUint(appendClaim(codec.AppendInt(dst, r.round), r.claim), uint64(r.reported))
 		dst = binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64(dst, uint64(r.logTime)), r.sum)
 		dst = append(dst, r.stored...)
-	case verbHungry, verbLeave:
+	case verbHungry, verbLeave, verbReferences:
 		dst = codec.AppendUint(dst, codec.Bit(r.flag))
 	case verbLate:
 		dst = codec.AppendUint(codec.AppendUint(dst, r.claim.Offset), codec.Bit(r.flag))
@@ -171,7 +172,7 @@ func decodeRecord(in []byte) (record, error) {
 	case verbMessage:
 		r.round, r.claim, r.reported, r.logTime, r.sum = d.Int(), decodeClaim(d), uint16(upTo(d, math.MaxUint16)), int64(d.Fixed64()), d.Fixed32()
 		r.stored = d.Take(uint64(len(d.In)))
-	case verbHungry, verbLeave:
+	case verbHungry, verbLeave, verbReferences:
 		r.flag = d.Uint() != 0
 	case verbLate:
 		r.claim.Offset, r.flag = decodeOffset(d), d.Uint() != 0

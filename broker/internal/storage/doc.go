@@ -178,7 +178,8 @@
 //   - The node waits for about two syncs when it switches to the next journal file, and for one
 //     when a topic or channel is created or changed.
 //   - A follower gets no more entries of a group while 4 MiB, or 1,024 batches, wait for its sync.
-//   - A consumer that lags reads from the leader's disk.
+//   - A consumer that lags reads from its own node's disk, or from the leader's after a read has
+//     taken 0.2 s.
 //
 // A node whose disk filled up first lacks the messages that the others have stored since. If the
 // majority needs that node because another one is down, it must store those messages before it can

@@ -56,6 +56,17 @@ func (w *Writer) OwnBody(l *index.Index, offset uint64) []byte {
 	return w.Cache.Own(l, offset, w.durable)
 }
 
+// ReadBody reads a message whose index entry is in memory. The callback gets nil if the read fails or returns
+// other bytes, as it may after the message has been moved. Otherwise the body is valid during the call.
+func (w *Writer) ReadBody(m index.Message, fx *step.Effects, then func(body []byte)) {
+	w.read(m.Where, int64(m.Size), fx, func(ev step.Event, _ *step.Effects) {
+		if ev.Failed || !m.Matches(ev.Data) {
+			ev.Data = nil
+		}
+		then(ev.Data)
+	})
+}
+
 // Forget implements state.Keeper. It removes the offsets in [lo, hi) from an index, evicts
 // their cached bodies and lowers the live counts of their files. A Hold may keep the messages.
 func (w *Writer) Forget(l *index.Index, lo, hi uint64) {

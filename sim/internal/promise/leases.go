@@ -13,6 +13,7 @@ type lease struct {
 	hasHolder      bool  // the holder may still finish the message
 	adopted        bool  // it began under another leader or session
 	inOrder        bool  // it began while the channel was ordered
+	isOutlived     bool  // the message's own time to live had ended when it was sent
 	started, until int64 // monotonic times; meaningless if the holder is relayed
 
 	// After a timeout that was a failure, the connection may finish the message until it is sent again.
@@ -35,7 +36,7 @@ func (x *record) accepts(c step.FactConsumer, action step.Action) bool {
 
 func (l *leader) lend(x *record, f *step.Fact) {
 	x.holder, x.hasHolder, x.scheduled, x.adopted = f.Consumer, true, false, f.Kind == step.FactAdopted
-	x.inOrder = l.policy.Ordered
+	x.inOrder, x.isOutlived = l.policy.Ordered, false
 	l.watermark = max(l.watermark, x.offset+1)
 }
 
@@ -49,9 +50,14 @@ func (l *leader) sent(x *record, f *step.Fact) {
 	if l.policy.Ordered && !x.inOrder {
 		l.blame(invariant.InTurn, x.offset, "is delivered on an ordered channel, although it got its consumer before the channel became ordered")
 	}
-	if l.outlived(x.message, f.Clock) {
-		l.blame(invariant.RemovalReason, x.offset, "is delivered although its own time to live has ended")
+	x.isOutlived = l.outlived(x.message, f.Clock)
+	if x.isOutlived && !f.IsReference {
+		l.blameOutlived(x)
 	}
+}
+
+func (l *leader) blameOutlived(x *record) {
+	l.blame(invariant.RemovalReason, x.offset, "is delivered although its own time to live has ended")
 }
 
 // adopted records that a consumer still holds a message. A deposed leader may have delivered it, so the
@@ -75,6 +81,10 @@ func (l *leader) takenBack(x *record) {
 func (l *leader) checkAccepted(x *record, f *step.Fact, action step.Action) {
 	if !x.accepts(f.Consumer, action) {
 		l.blame(invariant.Leases, x.offset, "is %s, but an answer is accepted from a consumer that does not hold it", x.phase)
+	}
+	// An answer shows that a reference has reached its consumer, unless it may belong to an earlier delivery.
+	if x.phase == sent && x.isOutlived && x.attempts == 1 {
+		l.blameOutlived(x)
 	}
 }
 

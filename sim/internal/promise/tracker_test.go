@@ -3,6 +3,7 @@ package promise_test
 import (
 	"testing"
 
+	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
 	"pestle/sim/invariant"
@@ -222,6 +223,26 @@ func TestRulesHoldWhenAMessageIsSent(t *testing.T) {
 		{"a pause", invariant.StaysPaused, during(func(c *cluster) { c.control(state.ControlPause, 1) })},
 		{"a time to live", invariant.RemovalReason, during(func(c *cluster) { c.limit(state.Retention{TTL: ms}) })},
 		{"a switch to order", invariant.InTurn, during(func(c *cluster) { c.setPolicy(9, true) })},
+	})
+}
+
+func TestOutlivedMessageMustNotReachItsConsumer(t *testing.T) {
+	send := func(isReference bool, then step.FactKind) func(*cluster) {
+		return func(c *cluster) {
+			ttl := nsq.Header{Name: []byte(nsq.TTLHeader), Value: []byte("1s")}
+			stored, sum := state.Content{Headers: []nsq.Header{ttl}, Body: []byte("x")}.Seal()
+			c.apply(state.KindPublish, state.AppendStored(state.Run{Count: 1}.Append(state.PublishHead(state.MaxLevel, 1, 0)), stored, sum))
+			c.now += 1000 * ms
+			c.report(step.Fact{Kind: step.FactAssigned, Offset: 1, Client: "a"})
+			c.report(step.Fact{Kind: step.FactSent, Offset: 1, Attempts: 1, IsReference: isReference})
+			c.report(step.Fact{Kind: then, Offset: 1})
+		}
+	}
+	check(t, []story{
+		{"a whole message", invariant.RemovalReason, send(false, step.FactTakenBack)},
+		{"a reference that comes back", "", send(true, step.FactTakenBack)},
+		{"a reference that is finished", invariant.RemovalReason, send(true, step.FactFinished)},
+		{"a reference that is requeued", invariant.RemovalReason, send(true, step.FactAnswered)},
 	})
 }
 
