@@ -107,7 +107,7 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 			return positions, nil
 		}
 		p.turn.CompareAndSwap(turn, turn+1)
-		if answered(err) && !errors.Is(err, errNoStream) {
+		if needsFault(err) {
 			err = adapter.Because(history.CauseErrorCode, err)
 		}
 		if !refused(err) {
@@ -115,6 +115,12 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 		}
 	}
 	return nil, adapter.Refused(err)
+}
+
+// needsFault reports whether an error is a server's answer that only a fault can justify. A server that has
+// reached maxmemory is right to refuse, and a vanished stream is a violation of its own.
+func needsFault(err error) bool {
+	return answered(err) && !errors.Is(err, errNoStream) && !hasCode(err, "OOM")
 }
 
 // publish appends the messages to the stream, and waits until they count as acknowledged.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gomodule/redigo/redis"
+
 	"pestle/systems"
 )
 
@@ -15,5 +17,13 @@ func TestReadMemory(t *testing.T) {
 	got := [...]int64{m.Limit, m.Used, m.Evicted, m.Refused, m.Messages}
 	if err != nil || got != [...]int64{1000, 800, 2, 3, 7} || !strings.Contains(m.AtLimit, "deletes waiting messages") {
 		t.Errorf("got %+v, %v", m, err)
+	}
+}
+
+func TestOfARefusalOnlyThatAtMaxmemoryNeedsNoFault(t *testing.T) {
+	for reply, want := range map[redis.Error]bool{"OOM command not allowed": false, "MISCONF errors writing to the AOF": true, "READONLY replica": true} {
+		if needsFault(reply) != want {
+			t.Errorf("%s: want %t", reply, want)
+		}
 	}
 }
