@@ -70,7 +70,9 @@ func openNSQ(to destination) (peer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &nsqPeer{destination: to, sock: sock, session: nsq.NewClient(nsq.ClientConfig{}), block: make([]byte, 4<<10)}, nil
+	// The broker would serve connections with the same ID in turns, as those of one client.
+	session := nsq.NewClient(nsq.ClientConfig{ClientID: sock.LocalAddr().String()})
+	return &nsqPeer{destination: to, sock: sock, session: session, block: make([]byte, 4<<10)}, nil
 }
 
 func (p *nsqPeer) write() error {
