@@ -32,6 +32,10 @@ func TestTheHazardsOfARepairNeedTheirEvidence(t *testing.T) {
 	struckAt := func(bytes int) string {
 		return fmt.Sprintf("5000 h fault pause broker-2 effective 5; 5001 h received broker-1 size=%d; 5500 h fault pause broker-2 ended 5;", bytes)
 	}
+	cutFrom := func(peer string) string {
+		return "3050 h fault partition broker-1 effective 1 peer=" + peer + "; 4000 h fault partition broker-1 ended 1;"
+	}
+	const thirdLeads = "3060 h leads broker-3 what=leader;"
 	outrun := leaderCutOff + secondLeads + missedSends(40)
 	for name, c := range map[string]struct{ lines, want string }{
 		"nobody looks at the former leader":        {outrun + unanswered + struckAt(9000), ""},
@@ -45,6 +49,9 @@ func TestTheHazardsOfARepairNeedTheirEvidence(t *testing.T) {
 		"it alone served":                          {atFirst + leaderCutOff + unanswered + missedSends(40) + isRead, ""},
 		"the others wrote little":                  {leaderCutOff + secondLeads + missedSends(31) + unanswered + struckAt(9000) + isRead, ""},
 		"its repair is struck":                     {killed + secondLeads + missedSends(40) + struckAt(9000) + isRead, "catch-up"},
+		"it was cut off from the leader":           {secondLeads + cutFrom("broker-2") + missedSends(40) + struckAt(9000) + isRead, "catch-up"},
+		"it was cut off from a follower":           {secondLeads + cutFrom("broker-3") + missedSends(40) + struckAt(9000) + isRead, ""},
+		"it reached the next leader":               {secondLeads + cutFrom("broker-2") + thirdLeads + missedSends(40) + struckAt(9000) + isRead, ""},
 		"its repair has not begun":                 {killed + secondLeads + missedSends(40) + struckAt(500) + isRead, ""},
 		"its repair is over":                       {killed + secondLeads + missedSends(40) + struckAt(39000) + isRead, ""},
 		"it leads and gets the old send":           {outrun + unanswered + leadsAgain + resent, "diverged-log leader-return"},

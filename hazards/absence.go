@@ -28,7 +28,7 @@ func needsOfRepair(kinds ...faults.Kind) Needs {
 	return Needs{Replicas: true, Limit: limit, Faults: kinds}
 }
 
-// absence is a time for which a broker was down, or cut off from the majority.
+// absence is a time for which a broker was down, or cut off from the majority or from every leader.
 type absence struct {
 	broker       int
 	began, ended int64 // ended is 0 until the broker is back.
@@ -88,7 +88,9 @@ func (o *absences) faultEnded(f *Fault) {
 // update begins or ends the absence of a broker.
 func (o *absences) update(broker int) {
 	isDown := *o.down.of(broker) > 0
-	isAway := broker != AnyBroker && (isDown || o.cuts.isolate(broker, o.run.Brokers()))
+	// Followers may have nothing to say to each other, so a short partition shows only on the links to the leaders.
+	isCutOff := o.cuts.isolate(broker, o.run.Brokers()) || o.cuts.separate(broker, o.run.Leaders())
+	isAway := broker != AnyBroker && (isDown || isCutOff)
 	i := slices.IndexFunc(o.current, func(a *absence) bool { return a.broker == broker })
 	switch {
 	case isAway && i < 0:
@@ -134,6 +136,9 @@ func (o *absences) acked(producer string, size int) {
 func (o *absences) replaced(change Replacement) {
 	for _, a := range o.current {
 		a.replaced = a.replaced || a.broker == change.Former
+	}
+	for _, a := range slices.Clone(o.current) {
+		o.update(a.broker) // it may reach the new leader
 	}
 	o.leading = slices.DeleteFunc(o.leading, func(a *absence) bool { return a.broker == change.Former })
 	if a := o.latestOf(change.New); a != nil {

@@ -22,8 +22,17 @@ func (c *cuts) remove(f *Fault) bool {
 }
 
 // isolate reports whether a broker and the brokers that it can reach are no majority of a cluster.
-func (c cuts) isolate(broker, size int) bool {
-	var lost []int
+func (c cuts) isolate(broker, size int) bool { return 2*(size-len(c.lostBy(broker))) <= size }
+
+// separate reports whether a broker can reach none of some others, of which there is at least one.
+func (c cuts) separate(broker int, others []int) bool {
+	lost := c.lostBy(broker)
+	isReachable := func(other int) bool { return !slices.Contains(lost, other) }
+	return len(others) > 0 && !slices.ContainsFunc(others, isReachable)
+}
+
+// lostBy returns the brokers that a broker cannot reach.
+func (c cuts) lostBy(broker int) (lost []int) {
 	for _, cut := range c {
 		if cut.Broker == broker {
 			lost = append(lost, cut.OtherEnd)
@@ -32,5 +41,5 @@ func (c cuts) isolate(broker, size int) bool {
 		}
 	}
 	slices.Sort(lost)
-	return 2*(size-len(slices.Compact(lost))) <= size
+	return slices.Compact(lost)
 }
