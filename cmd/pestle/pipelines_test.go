@@ -35,7 +35,7 @@ func TestDocumentedPipelines(t *testing.T) {
 	for _, page := range []string{"ci", "sharding"} {
 		text := string(mustRead(t, filepath.Join("..", "..", "docs", "guides", page+".md")))
 		for service, execute := range map[string]func(*ciRunner, string) bool{"GitHub Actions": (*ciRunner).gitHub, "GitLab": (*ciRunner).gitLab} {
-			pipeline := regexp.MustCompile(`--seeds \d+`).ReplaceAllString(examplePipeline(t, page, service), "--seeds 4")
+			pipeline := regexp.MustCompile(`--seeds \d\d+`).ReplaceAllString(examplePipeline(t, page, service), "--seeds 4")
 			for durability, want := range map[string]string{"fsync": "green", "memory": "red"} {
 				t.Run(page+"/"+service+"/"+want, func(t *testing.T) {
 					r := newCIRunner(t, workspace, os.Getenv(installVariable) == "1")
@@ -60,6 +60,29 @@ func TestDocumentedPipelines(t *testing.T) {
 		}
 	}
 }
+
+func TestAPullRequestRunsOneSeedWithTheCachedBinary(t *testing.T) {
+	testsize.Full(t)
+	text := string(mustRead(t, filepath.Join("..", "..", "docs", "guides", "ci.md")))
+	policy := yamlAfter(t, text, "<!-- policy: gate-one-seed.yaml -->\n")
+	for service, execute := range map[string]func(*ciRunner, string) bool{"GitHub Actions": (*ciRunner).gitHub, "GitLab": (*ciRunner).gitLab} {
+		r := newCIRunner(t, filepath.Join(t.TempDir(), "workspace"), false)
+		r.isPullRequest = true
+		mustWrite(t, filepath.Join(r.repository, "gate-one-seed.yaml"), policy)
+		for _, durability := range []string{"fsync", "memory"} {
+			mustWrite(t, filepath.Join(r.repository, "scenarios", "tiny.yaml"), tinyScenario+"target: {durability: "+durability+"}\n")
+			if green := execute(r, examplePipeline(t, "ci", service)); green != (durability == "fsync") {
+				t.Fatalf("%s: with %s, green is %v:\n%s", service, durability, green, &r.log)
+			}
+			wantAll(t, service, string(mustRead(t, filepath.Join(r.artifacts, "results", "gate", "summary.md"))), "(1 run)")
+		}
+		if builds := strings.Count(r.log.String(), fakeBuildOutput); builds != 1 {
+			t.Errorf("%s: two jobs built Pestle %d times:\n%s", service, builds, &r.log)
+		}
+	}
+}
+
+const fakeBuildOutput = "pretending to build"
 
 var policySeeds = regexp.MustCompile(`seeds: (\d+)`)
 
@@ -185,11 +208,13 @@ type ciRunner struct {
 	workspace, repository, artifacts string
 	source                           string // git URL of Pestle
 	path                             string // PATH of the jobs
+	cache                            string // holds the files that the service keeps from one pipeline to the next
+	isPullRequest                    bool   // otherwise the schedule has started the pipeline
 	log                              strings.Builder
 }
 
 func newCIRunner(t *testing.T, workspace string, install bool) *ciRunner {
-	r := &ciRunner{t: t, workspace: workspace, repository: t.TempDir(), artifacts: t.TempDir(), path: os.Getenv("PATH")}
+	r := &ciRunner{t: t, workspace: workspace, repository: t.TempDir(), artifacts: t.TempDir(), cache: t.TempDir(), path: os.Getenv("PATH")}
 	source, err := filepath.Abs(filepath.Join("..", ".."))
 	r.check(err)
 	if !install {
@@ -199,6 +224,7 @@ func newCIRunner(t *testing.T, workspace string, install bool) *ciRunner {
 test "$1 $2 $4 $6" = "build -C -o ./cmd/pestle"
 cd "$3"
 test -e go.mod
+echo `+fakeBuildOutput+`
 printf '#!/bin/sh\nexec pestle "$@"\n' > "$5"
 chmod +x "$5"
 `)
@@ -254,6 +280,13 @@ func (r *ciRunner) copy(from, to string, mask fs.FileMode) {
 	}))
 }
 
+// copyAll copies some paths from one directory to another.
+func (r *ciRunner) copyAll(from, to string, paths []string) {
+	for _, path := range paths {
+		r.copy(filepath.Join(from, path), filepath.Join(to, path), 0o777)
+	}
+}
+
 type gitHubJob struct {
 	Needs, If string
 	Strategy  struct{ Matrix map[string][]int }
@@ -304,7 +337,8 @@ func (r *ciRunner) gitHubSteps(job gitHubJob, env map[string]string, matrix *str
 	r.startJob()
 	ok := true
 	for _, step := range job.Steps {
-		if !ok && step.If != "always()" {
+		event, dependsOnEvent := strings.CutPrefix(step.If, "github.event_name == ")
+		if !ok && step.If != "always()" || dependsOnEvent && (event == "'pull_request'") != r.isPullRequest {
 			continue
 		}
 		with := func(key string) string { return matrix.Replace(step.With[key]) }
@@ -316,6 +350,10 @@ func (r *ciRunner) gitHubSteps(job gitHubJob, env map[string]string, matrix *str
 			r.copy(r.repository, r.workspace, 0o777)
 		case "actions/setup-go", "github/codeql-action/upload-sarif":
 			mustRead(r.t, filepath.Join(r.workspace, with("go-version-file")+with("sarif_file")))
+		case "actions/cache":
+			paths := strings.Fields(with("path"))
+			r.copyAll(r.cache, r.workspace, paths)
+			defer r.copyAll(r.workspace, r.cache, paths)
 		case "actions/upload-artifact":
 			r.upload(with("name"), strings.Fields(with("path")))
 		case "actions/download-artifact":
@@ -353,6 +391,9 @@ type gitLabJob struct {
 	Stage     string
 	Parallel  int
 	Script    []string
+	Before    []string `yaml:"before_script"`
+	Rules     []struct{ If string }
+	Cache     struct{ Paths []string }
 	Artifacts struct {
 		When    string
 		Paths   []string
@@ -374,11 +415,14 @@ func (r *ciRunner) gitLab(text string) bool {
 		earlier, ok := r.t.TempDir(), true
 		r.copy(filepath.Join(r.artifacts, "results"), earlier, 0o777)
 		for name, source := range jobs {
-			if slices.Contains([]string{"stages", "default", "variables"}, name) {
+			if slices.Contains([]string{"stages", "default", "variables"}, name) || strings.HasPrefix(name, ".") {
 				continue
 			}
 			var job gitLabJob
 			r.check(source.Decode(&job))
+			if len(job.Rules) > 0 && strings.Contains(job.Rules[0].If, `"merge_request_event"`) != r.isPullRequest {
+				continue
+			}
 			for index := 1; job.Stage == stage && index <= max(job.Parallel, 1); index++ {
 				settings.Variables["CI_NODE_INDEX"], settings.Variables["CI_NODE_TOTAL"] = strconv.Itoa(index), strconv.Itoa(job.Parallel)
 				ok = r.gitLabScript(job, settings.Variables, earlier) && ok
@@ -396,7 +440,9 @@ func (r *ciRunner) gitLabScript(job gitLabJob, variables map[string]string, earl
 	r.startJob()
 	r.copy(r.repository, r.workspace, 0o777)
 	r.copy(earlier, r.workspace, 0o777)
-	ok := r.shell(strings.Join(job.Script, "\n"), variables)
+	r.copyAll(r.cache, r.workspace, job.Cache.Paths)
+	ok := r.shell(strings.Join(slices.Concat(job.Before, job.Script), "\n"), variables)
+	r.copyAll(r.workspace, r.cache, job.Cache.Paths)
 	for _, path := range job.Artifacts.Paths {
 		if path = os.Expand(path, func(name string) string { return variables[name] }); ok || job.Artifacts.When == "always" {
 			r.copy(filepath.Join(r.workspace, path), filepath.Join(r.artifacts, "results", path), 0o777)

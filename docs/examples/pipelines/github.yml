@@ -22,18 +22,31 @@ jobs:
         run: |
           git clone "$PESTLE_REPOSITORY" .pestle
           git -C .pestle checkout "$PESTLE_REF"
+          git -C .pestle rev-parse HEAD > .pestle-commit
+      - uses: actions/cache@v5 # a pull request gets the cache of the nightly run
+        with:
+          key: pestle-${{ runner.arch }}-${{ hashFiles('.pestle-commit') }}-${{ env.SYSTEM }}
+          path: |
+            pestle
+            ~/.cache/pestle/systems
       - uses: actions/setup-go@v6
         with:
           go-version-file: .pestle/go.mod
-          cache-dependency-path: .pestle/go.sum
+          cache: false
       - name: Build Pestle
-        run: GOWORK=off go build -C .pestle -o ../pestle ./cmd/pestle
+        run: test -x pestle || GOWORK=off go build -C .pestle -o ../pestle ./cmd/pestle
       - name: Install the broker
         run: test -z "$SYSTEM" || (sudo apt-get update && ./pestle systems install "$SYSTEM")
-      - name: Campaign
-        run: ./pestle campaign scenarios/*.yaml --seeds 200 --budget 45m --from $((GITHUB_RUN_NUMBER * 1000 + 1)) --subject "$GITHUB_SHA" --out campaigns/all || test $? -le 3
-      - name: Gate
-        run: ./pestle gate --policy gate.yaml --subject "$GITHUB_SHA" campaigns/* --out gate
+      - name: One seed for a pull request
+        if: github.event_name == 'pull_request'
+        run: |
+          ./pestle campaign scenarios/*.yaml --seeds 1 --from $((GITHUB_RUN_NUMBER * 1000 + 1)) --subject "$GITHUB_SHA" --out campaigns/all || test $? -le 3
+          ./pestle gate --policy gate-one-seed.yaml --subject "$GITHUB_SHA" campaigns/* --out gate
+      - name: The full campaign at night
+        if: github.event_name == 'schedule'
+        run: |
+          ./pestle campaign scenarios/*.yaml --seeds 200 --budget 45m --from $((GITHUB_RUN_NUMBER * 1000 + 1)) --subject "$GITHUB_SHA" --out campaigns/all || test $? -le 3
+          ./pestle gate --policy gate.yaml --subject "$GITHUB_SHA" campaigns/* --out gate
       - name: Summary
         if: always()
         run: cat gate/summary.md >> "$GITHUB_STEP_SUMMARY"
