@@ -24,7 +24,7 @@ expect_violation() {
 	output=$(expect 1 "$@") || code=$?
 	echo "$output"
 	((code == 0)) || return "$code"
-	if ! grep -Eq "^ *$property +fail" <<<"$output"; then
+	if ! grep -Eq "^violated +(.*, )?$property(,|$)" <<<"$output"; then
 		echo "the run failed, but not because of $property: $*" >&2
 		return 1
 	fi

@@ -48,8 +48,13 @@ func runSim(ctx context.Context, plan scenarios.Plan, o Options, check *checker.
 	if err != nil {
 		return worldResult{}, err
 	}
+	progress := newSimulatedProgress(plan, o.Progress)
+	sink := func(e *history.Event) error {
+		progress.observe(e)
+		return histories.write(e)
+	}
 	result, err := simulateInto(ctx, sim.Options{
-		Plan: plan, Noise: o.Noise, Until: o.Until, Log: o.Log, Observe: o.Observe, Sink: histories.write, DiscardHistories: true,
+		Plan: plan, Noise: o.Noise, Until: o.Until, Log: o.Log, Observe: o.Observe, Sink: sink, DiscardHistories: true,
 	}, check)
 	interrupted := ctx.Err() != nil && errors.Is(err, context.Cause(ctx))
 	if interrupted {

@@ -20,12 +20,8 @@ import (
 // docs/reference/json-fields.md describes its fields.
 type BrokerLogs = evidence.Logs
 
-// Numbers of log groups that are shown outside the page's table.
-const (
-	passLogGroups    = 2 // in the summary of a passing run
-	summaryLogGroups = 4 // in the summary of any other run
-	storyLogGroups   = 5 // in the failure timeline
-)
+// storyLogGroups is the most groups of log entries that the failure timeline shows.
+const storyLogGroups = 5
 
 // describeLogCounts returns a phrase such as "1 crash, 326 serious entries, 2 errors". If
 // alarming is set, it counts only crashes and serious entries.
@@ -79,36 +75,29 @@ func elide(text string, width int) string {
 	return string(runes[:width/2]) + "…" + string(runes[len(runes)-(width-width/2-1):])
 }
 
-// logs returns the most important entries of the brokers' logs. A passing run omits
-// warnings. A simulated run has its own timeline, and shows none.
+// addAlarmingLogEntry adds one line with the most important entry of the brokers' logs, if that is a crash or
+// serious. A simulated run has its own timeline.
+func (s *summary) addAlarmingLogEntry() {
+	if s.run.BrokerLogs == nil || worlds.IsSimulated(s.run.World) {
+		return
+	}
+	for _, g := range s.run.BrokerLogs.Groups {
+		if g.Severity.Alarming() && !s.run.Diagnosis.quotes(g.Text) {
+			s.Prose(Wanted, "logs", elide(string(g.Severity)+", "+format.Counted(g.Count, "time")+": "+logLine(g), SummaryWidth-labelWidth))
+			return
+		}
+	}
+}
+
+// logs returns the groups of entries in the brokers' logs, for a verbose summary.
 func (s *summary) logs() string {
 	logs := s.run.BrokerLogs
-	if logs == nil || worlds.IsSimulated(s.run.World) && !s.Verbose {
+	if logs == nil || len(logs.Groups) == 0 {
 		return ""
-	}
-	passed := s.run.Outcome(s.verdict) == Passed
-	limit := summaryLogGroups
-	if passed {
-		limit = passLogGroups
-	}
-	var shown []evidence.Group
-	for _, g := range logs.Groups {
-		if !s.Verbose && s.run.Diagnosis.quotes(g.Text) {
-			continue
-		}
-		if s.Verbose || len(shown) < limit && g.Severity != evidence.Expected && (!passed || g.Severity != evidence.Warning) {
-			shown = append(shown, g)
-		}
-	}
-	if len(shown) == 0 {
-		return ""
-	}
-	if s.shortLogs {
-		return labelled("logs", elide(string(shown[0].Severity)+", "+format.Counted(shown[0].Count, "time")+": "+logLine(shown[0]), SummaryWidth-labelWidth))
 	}
 	var b strings.Builder
 	b.WriteString(paragraph("Broker logs (not part of the verdict): " + describeLogCounts(logs, false)))
-	for _, g := range shown {
+	for _, g := range logs.Groups {
 		fmt.Fprintf(&b, "  - %s (%s):\n    %s\n", g.Severity, format.Printable(DescribeLogGroup(g)), Wrap(elide(logLine(g), 2*SummaryWidth-20), 4))
 	}
 	return b.String()

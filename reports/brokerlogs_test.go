@@ -28,17 +28,16 @@ func withLogs(s *synthetic) *synthetic {
 func TestAPassingRunShowsSeriousLogEntries(t *testing.T) {
 	s := withLogs(small())
 	s.verdict = checker.Verdict{Status: checker.Pass}
-	for lines, want := range map[int]string{20: "serious (broker-1, 326 times from 0.900 s to 1.900 s)", 1: "logs       serious, 326 times: saving bad file"} {
-		text := summaryText(t, s.run, s.verdict, SummaryOptions{MaxLines: lines})
-		if !strings.HasPrefix(text, "PASS") || !strings.Contains(text, want) || strings.Contains(text, "slow disk") || strings.Contains(text, "\x1b") {
-			t.Errorf("with room for %d lines, the summary is:\n%s", lines, text)
-		}
+	text := summaryText(t, s.run, s.verdict, SummaryOptions{})
+	const want = "logs       serious, 326 times: saving bad file"
+	if !strings.HasPrefix(text, "PASS") || !strings.Contains(text, want) || strings.Contains(text, "slow disk") || strings.Contains(text, "\x1b") {
+		t.Errorf("the summary is:\n%s", text)
 	}
 }
 
-func TestAFailedRunShowsLogEntriesButNotTheExpectedOnes(t *testing.T) {
+func TestAFailedRunShowsOnlySeriousLogEntries(t *testing.T) {
 	s := withLogs(small())
-	if text := summaryText(t, s.run, s.verdict, SummaryOptions{}); !strings.Contains(text, "slow disk") || strings.Contains(text, "connection refused") {
+	if text := summaryText(t, s.run, s.verdict, SummaryOptions{}); !strings.Contains(text, "saving bad file") || strings.Contains(text, "slow disk") {
 		t.Errorf("the summary is:\n%s", text)
 	}
 	story, _ := NewStory(s.run, s.verdict, s.extract().Lines)

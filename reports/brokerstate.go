@@ -17,7 +17,7 @@ import (
 type BrokerState = evidence.State
 
 // summaryViewLines is the number of lines of one broker's view that the summary shows.
-const summaryViewLines = 6
+const summaryViewLines = 3
 
 // viewRow holds lines that the named brokers all reported.
 type viewRow struct{ Names, Lines []string }
@@ -94,34 +94,28 @@ func DescribeBrokerState(run Run, verdict checker.Verdict, limit int) string {
 	return b.String()
 }
 
-// brokerState returns the differences between replicas that are not violations and, unless the
-// run passed, the brokers' own view.
-func (s *summary) brokerState() (text string) {
+// replicaWarnings returns a sentence for each difference between replicas that is no violation.
+func (s *summary) replicaWarnings() (warnings []string) {
 	if s.run.BrokerState == nil {
-		return ""
+		return nil
 	}
 	for _, d := range s.run.BrokerState.Differences {
 		if !d.Promised || !violates(s.verdict, checker.Invariants) { // a fault may excuse a broken promise
-			text += labelled("warning", format.UpperFirst(d.String())+". This is not part of the verdict.")
-		}
-		if s.shortLogs && text != "" {
-			break
+			warnings = append(warnings, format.UpperFirst(d.String())+". This is not part of the verdict.")
 		}
 	}
-	switch {
-	case !s.Verbose && s.machineMayHideLoss():
-		text += DescribeBrokerState(s.run, s.verdict, summaryViewLines)
-	case s.has(cutBrokerView):
-	case s.Verbose:
-		text += DescribeBrokerState(s.run, s.verdict, 0)
-	case s.run.Outcome(s.verdict) == Failed, s.run.Outcome(s.verdict) == Inconclusive && len(s.run.BrokerState.Snapshots) > 1:
-		text += DescribeBrokerState(s.run, s.verdict, summaryViewLines)
+	return warnings
+}
+
+// addBrokerViewOfPossibleLoss adds what the brokers said, if that may be the only sign of a loss.
+func (s *summary) addBrokerViewOfPossibleLoss() {
+	if s.machineMayHideLoss() {
+		s.Block(Always, DescribeBrokerState(s.run, s.verdict, summaryViewLines))
 	}
-	return text
 }
 
 // machineMayHideLoss reports whether a busy machine is blamed for a run that has not accounted for its
-// messages. The brokers' view may then be the only sign of a loss, so no summary leaves it out.
+// messages.
 func (s *summary) machineMayHideLoss() bool {
 	isOpen := func(p checker.Property) bool { return p.Slug == checker.NoDataLoss && p.Status == checker.Inconclusive }
 	hasAcks := s.run.Figures != nil && s.run.Figures.Acked > 0

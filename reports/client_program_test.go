@@ -30,7 +30,7 @@ func TestClientProgramIsBlamedOnlyForWhatItCanCause(t *testing.T) {
 	} {
 		text := summaryOfClientRun(t, Run{Client: &ClientProgram{Command: "c", DeliveredNothing: c.nothing}}, checker.Verdict{Status: checker.Fail,
 			Properties: []checker.Property{{Slug: c.slug, Status: checker.Fail, Total: 1, Violations: []checker.Violation{{Code: c.code}}}}})
-		if strings.Contains(text, "so the client may be at fault") != c.blamed || strings.Contains(text, " hint ") != (c.hint != "") || !strings.Contains(text, c.hint) {
+		if strings.Contains(text, "may be at fault") != c.blamed || !strings.Contains(text, c.hint) {
 			t.Errorf("%+v: %s", c, text)
 		}
 	}

@@ -14,117 +14,154 @@ import (
 	"pestle/services/report"
 )
 
-// Conclusion returns the last lines of the terminal summary of a run that did not pass: the
-// cause and the command to run next. It returns "" for a run that passed. It uses only the
-// options o.Hint and o.Next.
-func Conclusion(dir string, run Run, verdict checker.Verdict, o SummaryOptions) string {
-	var text, next string
-	switch run.Outcome(verdict) {
-	case Passed:
-		return ""
+// This file says why a run did not pass, and what to do about it.
+
+// addCause adds the cause of the outcome and its hints, and returns the command to run next. A pass has none.
+func (s *summary) addCause() (next string) {
+	switch s.outcome {
 	case Failed:
-		text, next = failureCause(run, verdict)+run.Diagnosis.lines()+run.Simulation.line(), nextAfterFailure(dir, run, verdict)
-		remarks := run.service(verdict).Remarks()
-		main, further := run.splitRemedies(verdict)
-		for _, remedy := range main {
-			text += labelled("hint", remedy)
+		s.addCauseOfFailure()
+		next = nextAfterFailure(s.dir, s.run, s.verdict)
+		s.List(Always, "hint", 2, s.run.Hints(s.verdict))
+		for _, concession := range s.remarks.Concessions {
+			s.Verbatim(Wanted, "promise", concession)
 		}
-		if advice := cmp.Or(remarks.Advice, run.Client.advice(verdict)); advice != "" {
-			text += labelled("hint", advice)
-		}
-		for _, remedy := range further {
-			text += labelled("hint", remedy)
-		}
-		for _, concession := range remarks.Concessions {
-			text += verbatim("promise", concession)
-		}
-		text += run.adviceOnWholeRun(cmp.Or(o.Next, next))
+		s.addAdviceOnWholeRun(cmp.Or(s.Next, next))
+		s.addKnownBugs()
 	case HarnessError:
-		// The error text is not line-wrapped, because it may contain a path or a command.
-		text, next = verbatim("cause", run.HarnessError), run.doctorCommand()
-		if e, ok := run.setupError(); ok {
-			text, next = e.lines(), run.Command
+		if e, ok := s.run.setupError(); ok {
+			s.Block(Always, e.causeLines())
+			s.Prose(Always, "hint", e.advice)
+			return s.run.Command
 		}
+		s.Verbatim(Always, "cause", s.run.HarnessError) // it may contain a path or a command
+		next = s.run.doctorCommand()
 	case Inconclusive:
-		label := "cause"
-		for _, reason := range run.inconclusiveReasons(verdict) {
-			text, label = text+labelled(label, reason), ""
-		}
-		noBacklog := gap.Of(verdict.Gaps, gap.NoBacklog)
-		slowStart := run.slowStartAdvice(verdict)
-		switch {
-		case run.Partial:
-			next = run.Command
-		case run.serviceState().ChoseFaults && dir != "": // its causes have their own advice
-			next = "pestle check " + format.QuotedPath(dir) + " --verbose"
-		case len(run.Skipped) > 0:
-			next = run.doctorCommand()
-			if slowStart != "" {
-				text += labelled("hint", slowStart)
-			}
-		case len(gap.Of(verdict.Gaps, gap.CommandFailed)) > 0:
-			text, next = text+labelled("hint", commandAdvice), run.Command
-		case strings.Contains(verdict.Reason, "no effect was found"):
-			text, next = text+labelled("hint", report.NoEffectAdvice), run.Command
-		case slowStart != "":
-			text, next = text+labelled("hint", slowStart), run.Command
-		case !worlds.IsSimulated(run.World) && slices.ContainsFunc(run.inconclusiveReasons(verdict), gap.IsAboutLoad):
-			text, next = text+labelled("hint", loadAdvice), run.Command
-		case len(noBacklog) > 0 && noBacklog[0].Switch != "":
-			text += labelled("hint", format.UpperFirst(noBacklog[0].Switch)+".")
-		case dir != "":
-			text += labelled("hint", cmp.Or(o.Hint, "Try other seeds, a longer phases.chaos or more faults."))
-			next = "pestle check " + format.QuotedPath(dir) + " --verbose"
-		}
+		s.List(Always, "cause", 3, s.run.inconclusiveReasons(s.verdict))
+		var hint string
+		hint, next = s.adviceOnMissingEvidence()
+		s.Prose(Always, "hint", hint)
 	}
-	if next = cmp.Or(o.Next, next); next != "" {
-		text += verbatim("next", next)
+	if repeat := s.run.ExactRepeat; repeat != nil {
+		s.Prose(Wanted, "repeated", repeat.Sentence())
 	}
-	return text
+	return next
 }
 
-// adviceOnWholeRun returns the hints for a failed run if it was interrupted, or if its next command
+// adviceOnMissingEvidence returns the hint and the next command for an inconclusive run. Each may be "".
+func (s *summary) adviceOnMissingEvidence() (hint, next string) {
+	run, verdict := s.run, s.verdict
+	noBacklog := gap.Of(verdict.Gaps, gap.NoBacklog)
+	slowStart := run.slowStartAdvice(verdict)
+	check := "pestle check " + format.QuotedPath(s.dir) + " --verbose"
+	switch {
+	case run.Partial:
+		return "", run.Command
+	case run.serviceState().ChoseFaults && s.dir != "": // its causes have their own advice
+		return "", check
+	case len(run.Skipped) > 0:
+		return slowStart, run.doctorCommand()
+	case len(gap.Of(verdict.Gaps, gap.CommandFailed)) > 0:
+		return commandAdvice, run.Command
+	case strings.Contains(verdict.Reason, "no effect was found"):
+		return report.NoEffectAdvice, run.Command
+	case slowStart != "":
+		return slowStart, run.Command
+	case !worlds.IsSimulated(run.World) && slices.ContainsFunc(run.inconclusiveReasons(verdict), gap.IsAboutLoad):
+		return loadAdvice, run.Command
+	case len(noBacklog) > 0 && noBacklog[0].Switch != "":
+		return format.UpperFirst(noBacklog[0].Switch) + ".", ""
+	case s.dir != "":
+		return cmp.Or(s.Hint, "Try other seeds, a longer phases.chaos or more faults."), check
+	}
+	return "", ""
+}
+
+// addAdviceOnWholeRun adds the hints for a failed run if it was interrupted, or if its next command
 // replays only a part of it.
-func (r Run) adviceOnWholeRun(next string) (text string) {
+func (s *summary) addAdviceOnWholeRun(next string) {
+	r := s.run
 	if r.Partial && r.Command != "" && !r.serviceState().ChoseFaults { // each standard fault is judged by itself
-		text += labelled("hint", "The run was interrupted, so it may show only a symptom. This command runs it to its end:") + verbatim("", r.Command)
+		s.Block(Always, labelled("hint", "The run was interrupted, so it may show only a symptom. This command runs it to its end:")+verbatim("", r.Command))
 	}
-	if caveat := CaveatOf(next); caveat != "" && !r.isNarrowed() {
-		text += labelled("hint", caveat)
+	if !r.isNarrowed() {
+		s.Prose(IfRoom, "hint", CaveatOf(next))
 	}
-	return text
 }
 
-// failureCause describes the main violation of a failed run, and the faults of its minimal
-// reproduction if one is known.
-func failureCause(run Run, verdict checker.Verdict) string {
-	small := run.Smallest
-	if small != nil && small.Other == "" {
-		// The smallest run may lose another message than this one.
-		return labelled("cause", cmp.Or(run.What, small.Story.What)) + labelled("", small.Takes())
+// addCauseOfFailure adds the main violation and the faults that led to it. If a smallest run shows the same
+// failure, all of that is taken from there, because that run may lose another message.
+func (s *summary) addCauseOfFailure() {
+	s.List(Always, "also", 1, s.remarks.OtherFindings)
+	slug, v, _ := Subject(s.verdict)
+	small := s.smallest()
+	switch {
+	case small != nil && slug == checker.NoDataLoss && s.run.Diagnosis == nil: // the headline has the violation
+		s.Prose(Always, "cause", small.Takes())
+	case small != nil:
+		s.Prose(Always, "cause", small.Takes())
+		s.Prose(Wanted, "violation", small.Story.violation())
+	case v.Headline != "" && v.ID != "" && slug != checker.ApplicationProgress: // a service's headline has its cause
+		s.Prose(IfRoom, "cause", slug+": "+s.describeViolation(slug, v))
+	default:
+		s.Prose(Always, "cause", slug+": "+s.describeViolation(slug, v))
+		x := s.run.mainExplanation(s.verdict)
+		s.Prose(Wanted, x.SuspectLabel(), x.SuspectText())
 	}
-	slug, v, ok := Subject(verdict)
-	if !ok {
-		return labelled("cause", run.Reason(verdict))
+	if other := s.run.Smallest; other != small && s.run.Simulation == nil {
+		s.Prose(Useful, "simulator", "The same plan fails differently there: "+other.Story.What)
 	}
-	cause := slug + ": " + describeCause(slug, v)
+	if found := s.run.Simulation; found != nil {
+		s.Prose(Wanted, "simulator", found.Sentence)
+	}
+	if d := s.run.Diagnosis; d != nil {
+		s.addQuotation("last calls", "", d.Operations)
+		s.addQuotation("log", "> ", d.Log)
+	}
+}
+
+func (s *summary) describeViolation(slug string, v checker.Violation) string {
 	if v.AbortedRead() {
-		cause = slug + ": aborted read: an uncommitted message was delivered from position " + v.Pos
+		return "aborted read: the uncommitted message " + v.ID + " was delivered from position " + v.Pos
 	}
-	if v.ID != "" {
-		cause += " (message " + v.ID + ")"
+	return cmp.Or(s.run.Diagnosis.withoutQuoted(v.Detail), describeCause(slug, v))
+}
+
+// addQuotation adds lines that end with the decisive one. If there is little room, it drops the first ones.
+func (s *summary) addQuotation(label, prefix string, quoted []string) {
+	const mostInBrief = 4
+	s.entries = append(s.entries, entry{Wanted, func(lines int) string {
+		if !s.Verbose {
+			lines = min(lines, mostInBrief)
+		}
+		for first := range quoted {
+			text := labelled(label, prefix+quoted[first])
+			for _, line := range quoted[first+1:] {
+				text += labelled("", prefix+line)
+			}
+			if countLines(text) <= lines {
+				return text
+			}
+		}
+		return ""
+	}})
+}
+
+// Hints returns the advice for a failed run, that for its main violation first.
+func (r Run) Hints(verdict checker.Verdict) (hints []string) {
+	if d := r.Diagnosis; d != nil {
+		hints = append(slices.Clone(d.Remedies), d.Doubt)
 	}
-	text := labelled("cause", cause)
-	if d := run.Diagnosis; d != nil {
-		text += labelled("", d.Sentence)
+	advice := cmp.Or(r.service(verdict).Remarks().Advice, r.Client.advice(verdict))
+	if suspicion := r.Client.suspicionIn(verdict); advice == "" && suspicion != "" {
+		advice = format.UpperFirst(strings.TrimPrefix(suspicion, "; ")) + "."
 	}
-	if x := run.mainExplanation(verdict); x.SuspectText() != "" {
-		text += labelled(x.SuspectLabel(), x.SuspectText())
+	main, further := r.splitRemedies(verdict)
+	hints = slices.Concat(hints, main, []string{advice}, further)
+	if err := r.HarnessError; err != "" {
+		hints = append(hints, "After the violation, the run ended with an error: "+err)
 	}
-	if small != nil && run.Simulation == nil {
-		text += labelled("", "In simulation the same plan fails differently: "+small.Story.What)
-	}
-	return text
+	return slices.DeleteFunc(hints, func(hint string) bool { return hint == "" })
 }
 
 const loadAdvice = "The system was too slow for this scenario. If the machine was busy, run it again when it is quiet; otherwise see the logs."

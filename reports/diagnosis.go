@@ -39,7 +39,7 @@ func (r *Run) Explain(plan scenarios.Plan, verdict checker.Verdict, walk func(fu
 	if !failed || plan.Target.Kind == "" || check.IsProperty(slug) {
 		return
 	}
-	seen := &runEvents{plan: plan, setup: r.Setup, mayMissSyncs: plan.MayMissSyncs(r.World)}
+	seen := &runEvents{plan: plan, fullAt: map[string]int64{}, setup: r.Setup, mayMissSyncs: plan.MayMissSyncs(r.World)}
 	if seen.read(walk, r.Calls) != nil {
 		return
 	}
@@ -86,8 +86,9 @@ func underlying(verdict checker.Verdict, v examined) examined {
 // runEvents is what the explanations need of a history.
 type runEvents struct {
 	plan      scenarios.Plan
-	setup     *target.Setup // may be nil
-	evictedAt int64         // when a broker was first seen to have evicted the topic; 0 if none was
+	setup     *target.Setup    // may be nil
+	evictedAt int64            // when a broker was first seen to have evicted the topic; 0 if none was
+	fullAt    map[string]int64 // when each broker was first seen at its limit on memory
 	origin    int64
 	effective []effectiveFault
 	lives     []history.Event // the notes about the starts and ends of brokers
@@ -112,6 +113,8 @@ func (r *runEvents) read(walk func(func(*history.Event) error) error, calls map[
 			edges = append(edges, *e)
 		case e.Ev == history.Note && e.What == history.NoteEvicted:
 			r.evictedAt = cmp.Or(r.evictedAt, e.T)
+		case e.Ev == history.Note && e.What == history.NoteMemoryFull:
+			r.fullAt[e.Target] = cmp.Or(r.fullAt[e.Target], e.T)
 		case e.Ev == history.Note && slices.Contains(lives, e.What):
 			r.lives = append(r.lives, *e)
 		}
@@ -133,9 +136,20 @@ type brokerFailure struct {
 	evicted  bool // an eviction explains the violation, so no fault is blamed
 }
 
+// noticedWithin is how much earlier than the harness a client may notice that a broker's memory is full, in ns.
+const noticedWithin = 2 * second
+
+// ranOutOfMemory reports whether the violation is the end of a broker that had just reached its limit on
+// memory, and that no fault has hit since.
+func (f *brokerFailure) ranOutOfMemory() bool {
+	broker, _, _ := strings.Cut(f.first.Detail, " ")
+	full, wasFull := f.fullAt[broker]
+	cameLater := func(x effectiveFault) bool { return x.hitsBroker() && x.from >= full }
+	return f.slug == checker.ComesBack && wasFull && full <= f.first.T+noticedWithin && !slices.ContainsFunc(f.faults, cameLater)
+}
+
 // followsEviction reports whether a violation about messages came after a broker had evicted the topic.
 func (r *runEvents) followsEviction(v examined) bool {
-	const noticedWithin = 2_000_000_000 // ns; a client may notice an eviction before the harness does
 	return r.evictedAt != 0 && r.evictedAt <= v.T+noticedWithin && v.property.Slug != checker.ComesBack
 }
 
@@ -222,6 +236,15 @@ var harms = map[string]string{
 	checker.AdminCalls:                                       "does not carry out an administrative call",
 	checker.PositionConsistency:                              "contradicts itself about the position of a message",
 	checker.LastValue:                                        "does not keep the last value of a key",
+}
+
+// DescribeHarm returns a sentence that says what a broker does if it violates a property with the cause that has
+// a code. It returns "" if the property has no such sentence.
+func DescribeHarm(slug, code string) string {
+	if harms[slug] == "" {
+		return ""
+	}
+	return "The broker " + harmOf(slug, code) + "."
 }
 
 func harmOf(slug, code string) string {
@@ -345,6 +368,8 @@ func (f *brokerFailure) circumstances() string {
 	switch {
 	case f.evicted:
 		return "when it evicts keys to free memory"
+	case f.ranOutOfMemory():
+		return "when it runs out of memory"
 	case len(names) == 0 && len(f.faults) > 0 && f.slug == checker.Drain:
 		return "although no fault hit the oldest message in it"
 	case len(names) == 0 && len(f.faults) > 0:
@@ -365,27 +390,4 @@ func (d *Diagnosis) sentence() string {
 		return ""
 	}
 	return d.Sentence
-}
-
-// lines returns the diagnosis's part of a terminal summary's conclusion.
-func (d *Diagnosis) lines() (text string) {
-	if d == nil {
-		return ""
-	}
-	label := "last calls"
-	for _, operation := range d.Operations {
-		text += labelled(label, operation)
-		label = ""
-	}
-	label = "log"
-	for _, line := range d.Log {
-		text, label = text+labelled(label, "> "+line), ""
-	}
-	for _, remedy := range d.Remedies {
-		text += labelled("hint", remedy)
-	}
-	if d.Doubt != "" {
-		text += labelled("hint", d.Doubt)
-	}
-	return text
 }

@@ -148,8 +148,8 @@ func TestALossOnTheFUSEDiskNamesSyncfs(t *testing.T) {
 		run, _ := newBrokerCase("redis", map[string]string{"appendfsync": c.appendfsync}).ack(2, "producer-1-1").
 			fault(3, faults.Fault{Kind: faults.PowerLoss, Model: c.model}).
 			fails(checker.NoDataLoss, checker.Violation{T: 9 * second, ID: "producer-1-1"})
-		if lines := run.Diagnosis.lines(); strings.Contains(lines, "syncfs") != c.named {
-			t.Errorf("appendfsync=%s and the model %q: %q", c.appendfsync, c.model, lines)
+		if doubt := run.Diagnosis.Doubt; strings.Contains(doubt, "syncfs") != c.named {
+			t.Errorf("appendfsync=%s and the model %q: %q", c.appendfsync, c.model, doubt)
 		}
 	}
 }
@@ -169,8 +169,8 @@ func TestALossThatAKnownBugExplainsDoesNotNameSyncfs(t *testing.T) {
 	run, verdict := c.fails(checker.NoDataLoss, checker.Violation{T: 9 * second, ID: "producer-1-1"})
 	run.KnownBugs = []KnownBug{{Property: checker.NoDataLoss, Bug: known.Describe("redis-failed-sync")}}
 	run.Explain(c.plan, verdict, c.walk)
-	if lines := run.Diagnosis.lines(); strings.Contains(lines, "syncfs") {
-		t.Errorf("the diagnosis blames the disk: %q", lines)
+	if doubt := run.Diagnosis.Doubt; strings.Contains(doubt, "syncfs") {
+		t.Errorf("the diagnosis blames the disk: %q", doubt)
 	}
 }
 
@@ -224,5 +224,22 @@ func TestARunWithoutAWarmUpIsNotAdvisedMoreFaults(t *testing.T) {
 	verdict := checker.Verdict{Status: checker.Inconclusive, Reason: "the warm-up never ended"}
 	if text := Conclusion("run", Run{World: "process"}, verdict, SummaryOptions{}); !strings.Contains(text, "If the machine was busy") {
 		t.Errorf("the conclusion is:\n%s", text)
+	}
+}
+
+func TestACrashAtTheLimitOnMemoryIsNotBlamedOnAFault(t *testing.T) {
+	for killedAt, want := range map[int64]string{1: "Redis crashes when it runs out of memory.", 5: "Redis crashes after a kill."} {
+		c := newBrokerCase("redis", nil)
+		if killedAt == 1 {
+			c.fault(killedAt, faults.Fault{Kind: faults.Kill})
+		}
+		c.note(4, history.NoteMemoryFull, "")
+		if killedAt == 5 {
+			c.fault(killedAt, faults.Fault{Kind: faults.Kill})
+		}
+		run, _ := c.note(6, history.NoteCrashed, "killed").fails(checker.ComesBack, checker.Violation{T: 6 * second, Detail: "broker-1 crashed"})
+		if got := run.Diagnosis.Sentence; got != want {
+			t.Errorf("with a kill at %d s: got %q, want %q", killedAt, got, want)
+		}
 	}
 }

@@ -54,7 +54,7 @@ func (c *brokerCase) pageText(t *testing.T, run Run, verdict checker.Verdict) st
 func summaryWords(t *testing.T, run Run, verdict checker.Verdict) string {
 	t.Helper()
 	var b strings.Builder
-	if err := WriteSummary(&b, "runs/a", run, verdict, SummaryOptions{}); err != nil {
+	if err := WriteSummary(&b, "runs/a", run, verdict, SummaryOptions{Verbose: true}); err != nil {
 		t.Fatal(err)
 	}
 	return strings.Join(strings.Fields(b.String()), " ")
@@ -174,7 +174,7 @@ func TestHazardsAreUndecidedIfAFailureKeptTheRunFromCheckingForLoss(t *testing.T
 
 func TestTheReplayOfOneEpisodeIsNotPromisedToFail(t *testing.T) {
 	_, run, verdict := losesInEpisodes(true)
-	wantParts(t, summaryWords(t, run, verdict), "Without --only, the command replays the whole run. next pestle replay runs/a --only episode-2")
+	wantParts(t, summaryWords(t, run, verdict), "Without --only, the command replays the whole run.", "next pestle replay runs/a --only episode-2")
 }
 
 func TestAnInterruptedFailureSaysHowToGetTheWholeRun(t *testing.T) {

@@ -152,12 +152,8 @@ const maxMissedLines = 5
 
 // Text formats the summary for a terminal: the total, the counts by kind, and why faults
 // were missed. Each line ends with a newline.
-func (s *FaultSummary) Text() string { return s.text(false) }
-
-// text implements Text. In the short form, the faults that did not take effect are listed
-// in one paragraph, by reason code.
-func (s *FaultSummary) text(short bool) string {
-	var kinds, reasons []string
+func (s *FaultSummary) Text() string {
+	var kinds []string
 	for _, k := range s.Kinds {
 		kinds = append(kinds, fmt.Sprintf("%s %s/%s", k.Kind, format.Number(k.TookEffect), format.Number(k.Planned)))
 	}
@@ -168,12 +164,6 @@ func (s *FaultSummary) text(short bool) string {
 	missed := s.missedLines()
 	if more := len(missed) - maxMissedLines; more > 1 {
 		missed = append(missed[:maxMissedLines], fmt.Sprintf("… and %d more reasons, which --json lists", more))
-	}
-	if short && len(missed) > 1 {
-		for _, r := range s.Reasons {
-			reasons = append(reasons, fmt.Sprintf("%s missed (%s)", format.Number(r.Count), r.Reason))
-		}
-		missed = []string{strings.Join(reasons, ", ")}
 	}
 	text := paragraph(total)
 	for _, line := range missed {

@@ -2,7 +2,6 @@ package reports
 
 import (
 	"slices"
-	"strings"
 
 	"pestle/checker"
 	"pestle/internal/gap"
@@ -48,19 +47,4 @@ func (s *FaultSummary) Gaps() (gaps []subject.Gap) {
 		}
 	}
 	return gaps
-}
-
-// omissions returns the summary's lines about the known triggers that the plan leaves out. A
-// dense summary only names them.
-func (s *summary) omissions() string {
-	const label = "omitted"
-	var names, lines []string
-	for _, o := range s.run.Omissions {
-		names = append(names, o.Name)
-		lines = append(lines, labelled(label, o.Gap().String()))
-	}
-	if (s.dense || s.has(cutOmissionReasons)) && len(names) > 1 {
-		return labelled(label, strings.Join(names, ", ")+"; the report says why, and how to test them")
-	}
-	return strings.Join(lines, "")
 }

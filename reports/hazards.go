@@ -158,40 +158,60 @@ func (list Hazards) Warnings(recovery int64) (warnings []string) {
 		format.Span(list[i].Unserved), format.Span(recovery)))
 }
 
-// hazards returns the summary's line with the tested hazards, and its line with the others. A pass
-// also gets the hints of the hazards that it only did not ask for.
+// DescribeTested counts the hazards that were tested, and the faults that took effect. faults may be nil.
+func DescribeTested(list Hazards, faults *FaultSummary) string {
+	var parts []string
+	switch all, untested := len(list), len(list.Untested()); {
+	case all > 1 && untested == 0:
+		parts = append(parts, fmt.Sprintf("all %d hazards that apply", all))
+	case all > 0:
+		parts = append(parts, fmt.Sprintf("%d of %s", all-untested, format.Counted(int64(all), "hazard")))
+	}
+	if faults != nil {
+		parts = append(parts, format.Counted(faults.TookEffect, "fault"))
+	}
+	return strings.Join(parts, ", with ")
+}
+
+const endedBeforeTheCheck = "the run failed before it could check for lost messages"
+
+// hazards returns the verbose summary's line with the tested hazards, and its line with the others.
 func (s *summary) hazards() string {
 	list := s.run.hazards(s.verdict)
-	if len(list) == 0 || s.run.Outcome(s.verdict) == HarnessError {
+	if len(list) == 0 || s.outcome == HarnessError {
 		return ""
 	}
 	if s.failedBeforeTheCheckForLoss() {
-		const why = "the run failed before it could check for lost messages"
 		if len(list.Untested()) == len(list) {
-			return labelled("hazards", "undecided, because "+why)
+			return labelled("hazards", "undecided, because "+endedBeforeTheCheck)
 		}
-		return labelled("tested", list.Tested()+"; the other hazards are undecided, because "+why)
+		return labelled("tested", list.Tested()+"; the other hazards are undecided, because "+endedBeforeTheCheck)
 	}
 	text := labelled("tested", list.Tested())
 	if untested := list.Untested().Names(); untested != "" {
 		text += labelled("not tested", untested)
 	}
+	return text
+}
+
+// hintsOfUnaskedHazards returns the hints of the hazards that a passing run only did not ask for.
+func (s *summary) hintsOfUnaskedHazards() (hints []string) {
 	seesEverything := worlds.IsSimulated(s.run.World) // such as the state of every replica
-	if s.run.Outcome(s.verdict) != Passed || seesEverything {
-		return text
+	if s.outcome != Passed || seesEverything {
+		return nil
 	}
-	for _, h := range list {
+	for _, h := range s.run.hazards(s.verdict) {
 		hint, isUnasked := hazards.Find(h.Name).Hint, h.Needs == checker.NeedsEpisodes && h.Why == ""
 		if hint != "" && isUnasked {
-			text += labelled("hint", hint)
+			hints = append(hints, hint)
 		}
 	}
-	return text
+	return hints
 }
 
 // failedBeforeTheCheckForLoss reports whether a failure has kept every hazard from counting as tested.
 func (s *summary) failedBeforeTheCheckForLoss() bool {
 	isTested := func(h checker.Hazard) bool { return h.Tested }
 	isUnchecked := func(p checker.Property) bool { return p.Slug == checker.NoDataLoss && p.Status == checker.Inconclusive }
-	return s.run.Outcome(s.verdict) == Failed && !slices.ContainsFunc(s.verdict.Hazards, isTested) && slices.ContainsFunc(s.verdict.Properties, isUnchecked)
+	return s.outcome == Failed && !slices.ContainsFunc(s.verdict.Hazards, isTested) && slices.ContainsFunc(s.verdict.Properties, isUnchecked)
 }

@@ -95,37 +95,36 @@ func untestedKinds(s *target.Setup) string {
 	return text
 }
 
-// settingsInForce returns the summary's lines about the settings. A verbose summary has each with its origin.
+// describeTwin says which of the owner's topics the run stands for. s may be nil.
+func describeTwin(s *target.Setup) string {
+	return strings.TrimSpace(strings.Join(twinSentences(s), " ") + " " + untestedKinds(s))
+}
+
+// describeMainSettings lists the settings that decide whether messages are safe. s may be nil.
+func describeMainSettings(s *target.Setup) string {
+	if s == nil {
+		return ""
+	}
+	var main target.Properties
+	for _, row := range s.Settings {
+		if row.Matters {
+			main = append(main, row.Property)
+		}
+	}
+	return main.String()
+}
+
+// settingsInForce returns a line for each setting, with its origin.
 func (s *summary) settingsInForce() (text string) {
-	setup := s.run.Setup
-	if setup == nil {
+	if s.run.Setup == nil {
 		return ""
 	}
 	label := "settings"
-	var few target.Properties
-	for _, row := range setup.Settings {
-		if s.Verbose {
-			text += labelled(label, target.Properties{row.Property}.String()+onBrokers(row)+" ("+describeOrigin(row.Property)+")")
-			label = ""
-		} else if row.Matters {
-			few = append(few, row.Property)
-		}
-	}
-	if few != nil {
-		text = labelled(label, few.String())
-	}
-	if about := strings.TrimSpace(strings.Join(twinSentences(setup), " ") + " " + untestedKinds(setup)); about != "" {
-		text += labelled("twin", about)
+	for _, row := range s.run.Setup.Settings {
+		text += labelled(label, target.Properties{row.Property}.String()+onBrokers(row)+" ("+describeOrigin(row.Property)+")")
+		label = ""
 	}
 	return text
-}
-
-// assumptions returns the summary's line about the clients to which the result applies.
-func (s *summary) assumptions() string {
-	if s.run.Assumes == "" {
-		return ""
-	}
-	return labelled("assumes", s.run.Assumes)
 }
 
 func onBrokers(row target.InForce) string {

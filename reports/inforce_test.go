@@ -85,8 +85,8 @@ func TestTheSummaryAndThePageShowTheSettingsAndTheTwin(t *testing.T) {
 		Untested:  []target.TopicKind{{Topics: []string{"<audit>"}}},
 	}
 	run, verdict := c.fails(checker.NoDataLoss, oneLoss)
-	const lines = "settings   partitions=6\ntwin       The topic is like your orders. Not tested: your <audit>."
-	if got := (&summary{run: run}).settingsInForce(); !strings.HasPrefix(got, lines) {
+	const lines = "topics     The topic is like your orders. Not tested: your <audit>."
+	if got := summaryText(t, run, verdict, SummaryOptions{}); !strings.Contains(got, lines) {
 		t.Errorf("the summary has %q", got)
 	}
 	dir := t.TempDir()

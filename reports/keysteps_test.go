@@ -30,17 +30,9 @@ func TestAShortTimelineKeepsTheRedeliveryAfterTheFault(t *testing.T) {
 		{Code: StepSent}, {Code: StepAcked}, handled, {Code: StepNote, Text: "held"},
 		{Code: StepEffect}, {Code: StepFaultBegan}, {Code: StepFaultEnded}, handled,
 	}
-	kept := keySteps(steps, shortestTimeline)
+	kept := keySteps(steps, 5)
 	if last := kept[len(kept)-1]; last.Text != handled.Text {
 		t.Errorf("the timeline ends with %+v", last)
-	}
-}
-
-func TestFirstWords(t *testing.T) {
-	for text, want := range map[string]string{"a short one": "a short one", "a longer sentence": "a longer …", "ääääääääääääää": "äääääääääää…"} {
-		if got := firstWords(text, 12); got != want {
-			t.Errorf("%q: got %q, want %q", text, got, want)
-		}
 	}
 }
 
@@ -50,5 +42,26 @@ func TestATimelineHasNoStepForBookkeeping(t *testing.T) {
 	story.addClientSteps([]history.Event{history.AppNote(appnote.Handled{Instance: "application-1", Input: input}), history.AppNote(appnote.Overdue{Input: input})})
 	if len(story.steps) != 1 {
 		t.Errorf("the steps are %+v, want only the handling", story.steps)
+	}
+}
+
+func TestAShortTimelineShowsWhyAnEffectWasRepeated(t *testing.T) {
+	broker, worker := []string{"broker-1"}, []string{"application-1"}
+	steps := []Step{
+		{Code: StepFaultBegan, At: worker, Text: "earlier kill"},
+		{Code: StepFaultEnded, At: worker},
+		{Code: StepFaultBegan, At: broker, Text: "pause"},
+		{Code: StepSent, Text: "send"},
+		{Code: StepSent, Text: "retry"},
+		{Code: StepAcked, Text: "ack"},
+		{Code: StepEffect, Text: "effect"},
+		{Code: StepEffect, Text: "repeat"},
+	}
+	var texts []string
+	for _, step := range keySteps(steps, 5) {
+		texts = append(texts, step.Text)
+	}
+	if got, want := strings.Join(texts, ", "), "pause, retry, ack, effect, repeat"; got != want {
+		t.Errorf("the steps are %s, want %s", got, want)
 	}
 }

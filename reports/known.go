@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -57,14 +56,12 @@ func (r Run) knownView(verdict checker.Verdict) (view knownView) {
 	return view
 }
 
-// knownBugs returns the summary's lines about known bugs.
-func (s *summary) knownBugs() (text string) {
+// addKnownBugs adds the known bugs that the violations match, and a sentence about the other violations.
+func (s *summary) addKnownBugs() {
 	view := s.run.knownView(s.verdict)
 	for _, bug := range view.Bugs {
-		text += labelled("known bug", bug.ID+": "+bug.Title) + verbatim("", bug.Link()) + verbatim("", "to leave out its trigger: "+bug.Switch())
+		s.Block(Wanted, labelled("known bug", bug.ID+": "+bug.Title)+verbatim("", bug.Link())+verbatim("", "to leave out its trigger: "+bug.Switch()))
 	}
-	if sentence := cmp.Or(view.New, view.Unlisted); sentence != "" {
-		text += labelled("unmatched", sentence)
-	}
-	return text
+	s.Prose(Wanted, "unmatched", view.New)
+	s.Prose(IfRoom, "unmatched", view.Unlisted)
 }

@@ -4,9 +4,9 @@ import "pestle/checker"
 
 // describeObligations returns the verbose summary's line about a property's obligations and
 // bounds, or "" if there is none.
-func (s *summary) describeObligations(p checker.Property) string {
+func describeObligations(p checker.Property) string {
 	switch {
-	case !s.Verbose || p.Obligations == nil:
+	case p.Obligations == nil:
 		return ""
 	case len(p.Bounds) > 0:
 		return p.Obligations.String() + "; bounds: " + p.Bounds.String()

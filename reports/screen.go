@@ -2,207 +2,199 @@ package reports
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
-	"pestle/checker"
 	"pestle/internal/format"
 )
 
-// This file fits a summary on one screen. It leaves out details in a fixed order, and never the
-// result, a violated property, the cause, a hint or the next command.
+// Need says how much a summary needs an entry.
+type Need int
 
-// screenLines is the length of a summary that fits on a screen below its command and progress.
-const screenLines = 39
-
-// cut is a detail that a summary leaves out. A summary with one cut also has all earlier ones.
-type cut int
-
+// Values of a Need, in the order in which entries get room.
 const (
-	cutNothing         cut = iota
-	cutOmissionReasons     // only name what the plan omits
-	cutBrokerView          // drop the brokers' own view, apart from its warnings
-	cutCoverage            // shorten missed faults, claims and untested classes
-	cutLogs                // reduce the logs to what the timeline lacks
-	cutOtherViolations     // show only the main violation
-	cutTimeline            // show at most shortTimeline steps
-	cutPassedFaults        // list only the faults that failed at an application's steps
-	cutWarnings            // shorten each warning to two lines
-	cutBlankLines
-	cutProperties  // name the properties without a violation in a list
-	cutPassedSteps // show only the steps around one at which a fault failed
-	cutAll         // show the shortest timeline, and only the first warnings and findings
+	Always Need = iota // It gets at least one line, and is shortened if there is no room for the rest.
+	Wanted
+	Useful
+	IfRoom
 )
 
-// Lengths of a timeline that was cut, in steps.
-const (
-	shortTimeline    = 7
-	shortestTimeline = 5
-)
-
-func (s *summary) has(c cut) bool { return s.cut >= c }
-
-// fitScreen returns the fullest layout that fits on a screen, or else the shortest one.
-func (s *summary) fitScreen(text string) string {
-	for strings.Count(text, "\n") > screenLines && s.cut < cutAll {
-		s.cut++
-		s.shortMissed = s.shortMissed || s.has(cutCoverage)
-		s.shortLogs = s.shortLogs || s.has(cutLogs)
-		s.dense = s.dense || s.has(cutBlankLines)
-		text = s.render()
-	}
-	return text
+// Screen is a summary for a terminal. It holds entries in the order of printing, and leaves out
+// those that are needed least. The summaries of a run, a campaign and a gate all use it.
+type Screen struct {
+	entries []entry
+	isWhole bool
 }
 
-// firstOf returns the entries of a list that the summary has room for. If it leaves some out, a last
-// entry counts them.
-func (s *summary) firstOf(list []string, noun string) []string {
-	const room = 2
-	if !s.has(cutAll) || len(list) <= room {
-		return list
-	}
-	rest := format.Counted(int64(len(list)-room), "more "+noun)
-	return append(slices.Clone(list[:room]), "The report has "+rest+".")
+type entry struct {
+	need Need
+	// render returns at most that many lines, or "" if they are too few.
+	render func(lines int) string
 }
 
-// splitProperties returns the properties that get a row each, and those that are only named.
-func (s *summary) splitProperties(shown []checker.Property) (rows, named []checker.Property) {
-	hasOtherTable := s.service.State().IsUsers && len(s.verdict.Classes) > 0
-	isReproduction := s.run.Shrunk && s.run.Outcome(s.verdict) == Failed && !s.Verbose // it is too short to check the rest
-	onlyViolated := isReproduction || s.has(cutProperties) || hasOtherTable && s.has(cutCoverage)
-	for i, p := range shown {
-		trailing := i >= len(shown)-s.grouped
-		if trailing || onlyViolated && p.Status != checker.Fail {
-			named = append(named, p)
-		} else {
-			rows = append(rows, p)
+// LinesFor returns the most lines that the summary of an outcome may have.
+func LinesFor(o Outcome) int {
+	if o == Passed {
+		return 10
+	}
+	return 20
+}
+
+// Whole returns all entries.
+func (s *Screen) Whole() string {
+	s.isWhole = true
+	return s.Fit(math.MaxInt32)
+}
+
+// Fit returns the entries that fit into a number of lines.
+func (s *Screen) Fit(lines int) string {
+	for _, e := range s.entries {
+		lines -= e.reserved()
+	}
+	texts := make([]string, len(s.entries))
+	for need := Always; need <= IfRoom; need++ {
+		for i, e := range s.entries {
+			if e.need == need {
+				lines += e.reserved()
+				texts[i] = e.render(max(lines, e.reserved()))
+				lines -= countLines(texts[i])
+			}
 		}
 	}
-	return rows, named
+	return strings.Join(texts, "")
 }
 
-// nameProperties returns a line with the properties that have a status, or "" if none has it.
-func nameProperties(label string, properties []checker.Property, status checker.Status) string {
-	var slugs []string
-	for _, p := range properties {
-		if p.Status == status {
-			slugs = append(slugs, p.Slug)
-		}
+func (e entry) reserved() int {
+	if e.need == Always {
+		return 1
 	}
-	if slugs == nil {
+	return 0
+}
+
+func countLines(text string) int { return strings.Count(text, "\n") }
+
+// Block adds lines that are laid out already. The text may be "".
+func (s *Screen) Block(need Need, text string) {
+	if text == "" {
+		return
+	}
+	s.entries = append(s.entries, entry{need, func(lines int) string {
+		if need != Always && countLines(text) > lines {
+			return ""
+		}
+		return firstLines(text, lines)
+	}})
+}
+
+// firstLines shortens a text to a number of lines, and marks where it has cut.
+func firstLines(text string, lines int) string {
+	const mark = " …"
+	switch {
+	case countLines(text) <= lines:
+		return text
+	case lines == 0:
 		return ""
 	}
-	label = "  " + label + ": "
-	return label + Wrap(strings.Join(slugs, ", "), len(label)) + "\n"
+	kept := slices.Collect(strings.Lines(text))[:lines]
+	last := strings.TrimSuffix(kept[lines-1], "\n")
+	if lastWord := strings.LastIndex(last, " "); columns(last+mark) > SummaryWidth && lastWord > 0 {
+		last = last[:lastWord]
+	}
+	return strings.Join(kept[:lines-1], "") + last + mark + "\n"
 }
 
-// titledTimeline returns as many of a timeline's steps as the summary has room for. culprits are
-// the processes that the violation is about, if it names any.
-func (s *summary) titledTimeline(title string, story Story, culprits ...string) string {
-	room := shortTimeline
-	if s.has(cutAll) {
-		room = shortestTimeline
-	}
-	if s.has(cutTimeline) && len(story.Steps) > room {
-		title += fmt.Sprintf(" (%d of %d steps)", room, story.Left+len(story.Steps))
-		story = Story{Steps: keySteps(story.Steps, room, culprits...)}
-	}
-	return title + ":\n" + story.wrappedLines()
+// Headline adds the word for an outcome, in its colour if color is set, and a sentence.
+func (s *Screen) Headline(o Outcome, word, sentence string, color bool) {
+	const mostLines = 5 // An error's text can be long, and must leave room for the advice.
+	text := paint(o, word, color) + "  " + Wrap(format.Printable(sentence), len(word)+2) + "\n"
+	s.entries = append(s.entries, entry{Always, func(lines int) string {
+		if !s.isWhole {
+			lines = min(lines, mostLines)
+		}
+		return firstLines(text, lines)
+	}})
 }
 
-// firstWords shortens prose to at most width characters, and ends it after a whole word.
-func firstWords(text string, width int) string {
-	runes := []rune(text)
-	if len(runes) <= width {
+// paint returns text in the colour of an outcome, if color is set.
+func paint(o Outcome, text string, color bool) string {
+	code, ok := map[Outcome]string{Passed: "32", Failed: "31", Inconclusive: "33", HarnessError: "35"}[o]
+	if !color || !ok {
 		return text
 	}
-	start := string(runes[:width-1])
-	if end := strings.LastIndex(start, " "); end > 0 {
-		start = start[:end+1]
-	}
-	return start + "…"
+	return "\x1b[1;" + code + "m" + text + "\x1b[0m"
 }
 
-// keySteps returns the steps that explain the most, in their order. Among equals, it prefers those
-// that are closest to the first send, or else to the violation. If there are culprits, their steps
-// come before those of other processes.
-func keySteps(steps []Step, room int, culprits ...string) []Step {
-	start := slices.IndexFunc(steps, func(s Step) bool { return s.Code == StepSent })
-	if start < 0 {
-		start = len(steps) - 1
+// Prose adds a wrapped text after a label, unless the text is "".
+func (s *Screen) Prose(need Need, label, text string) {
+	if text != "" {
+		s.Block(need, labelled(label, text))
 	}
-	distance := func(i int) int {
-		if i < start { // what came before the send matters less than anything after it
-			return len(steps) + start - i
-		}
-		return i - start
+}
+
+// Verbatim adds a path or a command on one line, unless it is "".
+func (s *Screen) Verbatim(need Need, label, text string) {
+	if text != "" {
+		s.Block(need, verbatim(label, text))
 	}
-	order := make([]int, len(steps))
-	for i := range order {
-		order[i] = i
+}
+
+// List adds texts that have the same label. Fit shows the first few, and counts the others.
+func (s *Screen) List(need Need, label string, few int, texts []string) {
+	if len(texts) <= few+1 {
+		few = len(texts)
 	}
-	slices.SortFunc(order, func(a, b int) int { return distance(a) - distance(b) })
-	// Each further step of one kind ranks lower, so that many faults cannot displace the ack.
-	ranks, seen := make([]int, len(steps)), map[StepCode]int{}
-	for _, i := range order {
-		code := steps[i].Code
-		ranks[i] = code.rank() + seen[code]
-		if isBystander(steps[i], culprits) {
-			ranks[i] = bystanderRank + code.rank()
-			continue
-		}
-		isRepeat := seen[code] == 1 && (code == StepSent || code == StepEffect) || isSecondNote(steps, i)
-		activeAtStart := code == StepFaultBegan && i < start && !endsAmong(steps[i], steps[i:start])
+	for _, text := range texts[:few] {
+		s.Prose(need, label, text)
+	}
+	if few == len(texts) {
+		return
+	}
+	var rest strings.Builder
+	for _, text := range texts[few:] {
+		rest.WriteString(labelled(label, text))
+	}
+	s.entries = append(s.entries, entry{need, func(lines int) string {
 		switch {
-		case isRepeat, activeAtStart:
-			ranks[i] = 0
-		case i < start && steps[start].Code == StepSent && seen[code] > 0: // one of its kind came after the send
-			ranks[i] += len(steps)
+		case s.isWhole:
+			return rest.String()
+		case lines > 0:
+			return labelled(label, fmt.Sprintf("The report has %d more.", len(texts)-few))
 		}
-		seen[code]++
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return ranks[a] - ranks[b] })
-	var kept []Step
-	for _, i := range slices.Sorted(slices.Values(order[:room])) {
-		kept = append(kept, steps[i])
-	}
-	return kept
+		return ""
+	}})
 }
 
-// bystanderRank puts the steps of other brokers behind the first steps of each kind of a culprit.
-const bystanderRank = 5
-
-// isBystander reports whether a step happened only in brokers that are not among the culprits.
-func isBystander(step Step, culprits []string) bool {
-	takesPart := func(process string) bool { return !isBroker(process) || slices.Contains(culprits, process) }
-	return len(culprits) > 0 && len(step.At) > 0 && !slices.ContainsFunc(step.At, takesPart)
-}
-
-// isSecondNote reports whether a step is a note that one earlier step has too, as when an input is handled again.
-func isSecondNote(steps []Step, i int) bool {
-	earlier := 0
-	for _, s := range steps[:i] {
-		if s.Code == StepNote && s.Text == steps[i].Text {
-			earlier++
+// Names adds a list of names after a label. If there is no room for all, it counts the last ones.
+func (s *Screen) Names(need Need, label string, names []string) {
+	if len(names) == 0 {
+		return
+	}
+	s.entries = append(s.entries, entry{need, func(lines int) string {
+		text := labelled(label, strings.Join(names, ", "))
+		for shown := len(names) - 1; shown > 0 && countLines(text) > lines; shown-- {
+			text = labelled(label, fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown))
 		}
-	}
-	return earlier == 1
+		return firstLines(text, lines)
+	}})
 }
 
-// endsAmong reports whether a fault ends in one of the steps.
-func endsAmong(fault Step, steps []Step) bool {
-	return slices.ContainsFunc(steps, func(s Step) bool { return s.Code == StepFaultEnded && slices.Equal(s.At, fault.At) })
-}
-
-// rank returns 0 for the kinds of step that explain the most, and higher numbers for the others.
-func (c StepCode) rank() int {
-	switch c {
-	case StepViolation, StepLostInMemory, StepLostUnsynced, StepLostChannel, StepStoredTwice, StepFaultBegan, StepEffect:
-		return 0
-	case StepAcked, StepSendUnknown, StepCrashed, StepExited, StepNotReady, StepNote, StepAppLogged:
-		return 1
-	case StepFaultEnded, StepLeaderElected, StepStored:
-		return 4
-	}
-	return 2
+// timeline adds a title and at most mostSteps of a story's steps, or fewer if there is less room. culprits are
+// the processes that the violation is about, if it names any.
+func (s *Screen) timeline(need Need, title string, story Story, mostSteps int, culprits ...string) {
+	const leastSteps = 2
+	s.entries = append(s.entries, entry{need, func(lines int) string {
+		all := len(story.Steps)
+		for steps := min(all, mostSteps); steps >= min(all, leastSteps) && steps > 0; steps-- {
+			part, count := story, ""
+			if steps < all {
+				part = Story{Steps: keySteps(story.Steps, steps, culprits...)}
+				count = fmt.Sprintf(" (%d of %d steps)", steps, story.Left+all)
+			}
+			if text := title + count + ":\n" + part.wrappedLines(); countLines(text) <= lines {
+				return text
+			}
+		}
+		return ""
+	}})
 }

@@ -70,13 +70,10 @@ func (r Run) serviceState() report.State { return r.service(checker.Verdict{}).S
 // Application returns what was tested of the user's application, or nil if the plan has none.
 func (t *Tally) Application() *Application { return t.service.Result() }
 
-// serviceSections returns the service's parts of the summary, with the summary's cuts.
+// serviceSections returns the service's parts of the summary.
 func (s *summary) serviceSections() report.Sections {
-	return s.service.Terminal(report.Layout{
-		Paint: s.paint, Wrap: wrapFrom,
-		OnlyTestedClasses: s.has(cutCoverage), OnlyFailedSteps: s.has(cutPassedSteps), OnlyFailedFaults: s.has(cutPassedFaults),
-		WithoutFailingInputs: s.has(cutProperties), WithoutFootnotes: s.has(cutAll), ShortLogs: s.has(cutLogs),
-	})
+	inColor := func(status, text string) string { return paint(Outcome(status), text, s.Color) }
+	return s.service.Terminal(report.Layout{Paint: inColor, Wrap: wrapFrom, IsBrief: !s.Verbose})
 }
 
 // addServiceStep adds the step for a note about an input of the timeline. It reports false if the event is no

@@ -24,7 +24,7 @@ func applicationReports(t *testing.T, verdict checker.Verdict, notes ...history.
 	}
 	run := Run{Application: x.Application()}
 	var b strings.Builder
-	if err := WriteSummary(&b, "", run, verdict, SummaryOptions{}); err != nil {
+	if err := WriteSummary(&b, "", run, verdict, SummaryOptions{Verbose: true}); err != nil {
 		t.Fatal(err)
 	}
 	page, err := render("", run, plan, verdict, x, nil)

@@ -52,17 +52,19 @@ func (r Run) errorHeadline() string {
 	return harnessErrorHeadline
 }
 
-// lines formats the cause and the advice for the terminal. The cause had several indented lines
-// before they were joined with semicolons.
-func (e setupError) lines() (text string) {
+// causeLines formats the cause for the terminal. It had several indented lines before they were joined with
+// semicolons.
+func (e setupError) causeLines() (text string) {
 	label := "cause"
 	for line := range strings.SplitSeq(e.cause, ";   ") {
 		text, label = text+verbatim(label, line), ""
 	}
-	if e.advice != "" {
-		text += labelled("hint", e.advice)
-	}
 	return text
+}
+
+func (r Run) hasSetupError() bool {
+	_, found := r.setupError()
+	return found
 }
 
 // doctorCommand returns the command that checks the run's world, or the run's own command if

@@ -24,14 +24,6 @@ const (
 	SimulationUnsupported = "unsupported"
 )
 
-// line returns the summary's line about the simulator. s may be nil.
-func (s *Simulation) line() string {
-	if s == nil {
-		return ""
-	}
-	return labelled("simulator", s.Sentence)
-}
-
 // showsFailure reports whether the simulator has shown the run's own failure. s may be nil.
 func (s *Simulation) showsFailure() bool { return s != nil && s.Result == SimulationSame }
 

@@ -68,13 +68,13 @@ type Smallest struct {
 
 // Takes returns a sentence that lists the faults needed to reproduce the failure.
 func (s Smallest) Takes() string {
-	sentence := "Minimal reproduction: " + format.Counted(int64(s.Faults), "fault")
+	sentence := "The failure needs " + format.Counted(int64(s.Faults), "fault")
 	if s.Unproven {
-		sentence = "Smallest reproduction found, which may not need every fault: " + format.Counted(int64(s.Faults), "fault")
+		sentence = "The failure needs at most " + format.Counted(int64(s.Faults), "fault")
 	}
 	switch {
 	case s.Faults == 0:
-		return "Minimal reproduction: no faults are needed."
+		return "The failure needs no fault."
 	case len(s.Episodes) > 1: // the timeline has only the episode that did the harm
 		return fmt.Sprintf("%s in %d episodes (%s).", sentence, len(s.Episodes), firstFew(s.Episodes, len(s.Episodes), "; "))
 	case len(s.Story.Faults) == 0:
@@ -82,6 +82,16 @@ func (s Smallest) Takes() string {
 	}
 	return sentence + " (" + strings.Join(s.Story.Faults, "; ") + ")."
 }
+
+// violation returns the details of the last step.
+func (s Story) violation() string {
+	if len(s.Steps) == 0 {
+		return ""
+	}
+	return strings.TrimPrefix(s.Steps[len(s.Steps)-1].Text, violationLabel)
+}
+
+const violationLabel = "violation: "
 
 // Text formats the failure timeline for a terminal.
 func (s Smallest) Text() string {
@@ -174,7 +184,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 	t.steps = slices.DeleteFunc(t.steps, func(s Step) bool { return s.T > v.T || t.relevance.ignoresStep(s) })
 	slices.SortStableFunc(t.steps, func(a, b Step) int { return cmp.Compare(a.T, b.T) })
 	s = Story{What: what, IDs: t.ids, Left: max(0, len(t.steps)-room)}
-	s.Steps = append(t.steps[s.Left:], newStep(v.T, StepViolation, t.culprits, "violation: "+v.Detail))
+	s.Steps = append(t.steps[s.Left:], newStep(v.T, StepViolation, t.culprits, violationLabel+v.Detail))
 	if len(effective) <= few {
 		for i := range effective {
 			s.Faults = append(s.Faults, effective[i].name()+t.fromAck(effective[i].from))

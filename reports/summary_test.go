@@ -1,13 +1,13 @@
 package reports
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/internal/gap"
-	"pestle/internal/testsize"
 	"pestle/scenarios"
 )
 
@@ -45,41 +45,96 @@ func summaryText(t *testing.T, run Run, verdict checker.Verdict, o SummaryOption
 	return out.String()
 }
 
-func TestAPassFitsItsLinesAndNamesEveryRequiredProperty(t *testing.T) {
+// longFailure returns a failed run that has too much of everything.
+func longFailure() (Run, checker.Verdict) {
+	run := Run{ID: "long", World: scenarios.WorldProcess, Command: "pestle run long", Remedies: []string{"Turn on the sync."}}
+	verdict := checker.Verdict{Status: checker.Fail}
+	verdict.Properties = []checker.Property{{
+		Slug: checker.NoDataLoss, Required: true, Status: checker.Fail, Total: 1,
+		Violations: []checker.Violation{{ID: "producer-1-1", Cause: "it is gone", Detail: "producer-1-1 was never consumed"}},
+	}}
+	run.Timeline = []TimelineEvent{{Code: StepSent, Text: "the send"}, {Code: StepAcked, Text: "the ack"}}
+	for i := range 30 {
+		name := fmt.Sprint("number-", i)
+		verdict.Properties = append(verdict.Properties, checker.Property{Slug: name, Required: true, Status: checker.Pass})
+		run.Timeline = append(run.Timeline, TimelineEvent{Code: StepFaultBegan, Text: "fault " + name})
+		run.Omissions = append(run.Omissions, scenarios.Omission{Name: name, Reason: "It is left out."})
+		run.Warnings = append(run.Warnings, "warning "+name)
+	}
+	run.Timeline = append(run.Timeline, TimelineEvent{Code: StepLostInMemory, Text: "the loss"}, TimelineEvent{Code: StepViolation})
+	return run, verdict
+}
+
+func TestAPassHasTenLinesAndKeepsWhatLimitsIt(t *testing.T) {
 	run, verdict := everyPropertyPasses()
-	for limit := 16; limit <= 40; limit += testsize.Choose(24, 1) {
-		text := summaryText(t, run, verdict, SummaryOptions{MaxLines: limit})
-		if lines := strings.Count(text, "\n"); lines > limit {
-			t.Errorf("%d lines, want at most %d:\n%s", lines, limit, text)
-		}
-		wants := []string{"5 of 9 planned faults", "2 missed (no-effect)", "1 missed (target-busy)", "runs/a/report.html", run.Command}
-		for _, p := range verdict.Properties {
-			wants = append(wants, p.Slug)
-		}
-		for _, want := range wants {
-			if !strings.Contains(text, want) {
-				t.Errorf("the summary of %d lines lacks %q:\n%s", limit, want, text)
-			}
+	long := strings.Repeat(" and so on", 30)
+	run.Assumes, run.Warnings = "acks=all"+long, []string{"It evicts" + long, "second" + long, "third", "fourth"}
+	verdict.Hazards = []checker.Hazard{{Name: "node-crash", Tested: true, Count: 1}, {Name: "power-loss"}}
+	text := summaryText(t, run, verdict, SummaryOptions{Next: "pestle campaign all"})
+	if lines := countLines(text); lines > 10 {
+		t.Errorf("the summary has %d lines:\n%s", lines, text)
+	}
+	for _, want := range []string{"not tested power-loss", "It evicts", "2 more", "assumes    acks=all", "runs/a/report.html", "next       pestle campaign all"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the summary lacks %q:\n%s", want, text)
 		}
 	}
 }
 
-func TestCountersHaveUnitsAndPluralsAndZerosNeedVerbose(t *testing.T) {
+func TestAFailureHasTwentyLinesAndItsCauseFirst(t *testing.T) {
+	run, verdict := longFailure()
+	text := summaryText(t, run, verdict, SummaryOptions{})
+	if lines := strings.Split(text, "\n"); len(lines)-1 > 20 || !strings.HasPrefix(lines[1], "cause      no-data-loss: producer-1-1 was never consumed") {
+		t.Errorf("the summary has %d lines:\n%s", len(lines)-1, text)
+	}
+	for _, want := range []string{"the ack", "fault number-0", "the loss", "Turn on the sync.", "not tested number-0", "next       pestle run long"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the summary lacks %q:\n%s", want, text)
+		}
+	}
+	text = summaryText(t, run, verdict, SummaryOptions{Verbose: true})
+	for _, want := range []string{"fault number-29", "warning number-29", "number-29: It is left out."} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the verbose summary lacks %q", want)
+		}
+	}
+}
+
+func TestAFailureFollowsOnlyTheMessageOfItsSmallestRun(t *testing.T) {
+	run, verdict := longFailure()
+	run.What = "producer-1-1 was lost."
+	steps := []Step{{Text: "producer-1 sends the message"}, {Text: "it is lost"}, {Text: "violation: producer-1-6 is gone"}}
+	run.Smallest = &Smallest{Story: Story{What: "producer-1-6 was lost.", Steps: steps}, Faults: 1, Command: "pestle replay smallest"}
+	text := summaryText(t, run, verdict, SummaryOptions{})
+	if !strings.HasPrefix(text, "FAIL  producer-1-6 was lost.\n") || strings.Contains(text, "producer-1-1") {
+		t.Errorf("the summary does not keep to producer-1-6:\n%s", text)
+	}
+}
+
+func TestAViolatedInvariantSaysWhatItMeansForMessages(t *testing.T) {
+	verdict := checker.Verdict{Status: checker.Fail, Properties: []checker.Property{{
+		Slug: checker.Invariants, Required: true, Status: checker.Fail, Total: 1, Violations: []checker.Violation{{Code: "vote-kept"}},
+	}}}
+	if text := summaryText(t, Run{}, verdict, SummaryOptions{}); !strings.Contains(text, "An acknowledged message can then be lost.") {
+		t.Errorf("the summary does not say it:\n%s", text)
+	}
+}
+
+func TestCountersHaveUnitsAndPlurals(t *testing.T) {
 	verdict := checker.Verdict{Status: checker.Pass, Properties: []checker.Property{
 		{Slug: checker.BoundedStorage, Required: true, Status: checker.Pass, Counters: map[string]int64{"max-excess-bytes": 1_112_732, "storage-samples": 1}},
 		{Slug: checker.Refusals, Required: true, Status: checker.Pass, Counters: map[string]int64{"sends-refused": 0}},
 		{Slug: checker.PollMonotonic, Status: checker.NotApplicable, Reason: "no offsets"},
 	}}
-	for _, verbose := range []bool{false, true} {
-		text := summaryText(t, Run{}, verdict, SummaryOptions{Verbose: verbose})
-		if !strings.Contains(text, "1.1 MB peak excess disk usage · 1 disk usage sample\n") ||
-			strings.Contains(text, "0 sends refused") != verbose || strings.Contains(text, checker.PollMonotonic) != verbose {
-			t.Errorf("verbose is %v:\n%s", verbose, text)
+	text := summaryText(t, Run{}, verdict, SummaryOptions{Verbose: true})
+	for _, want := range []string{"1.1 MB peak excess disk usage · 1 disk usage sample\n", "0 sends refused", checker.PollMonotonic} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the summary lacks %q:\n%s", want, text)
 		}
 	}
 }
 
-func TestARunThatDoesNotPassEndsWithCauseAndNextCommand(t *testing.T) {
+func TestARunThatDoesNotPassHasItsCauseAndTheNextCommand(t *testing.T) {
 	lost := checker.Verdict{Status: checker.Fail, Properties: []checker.Property{{
 		Slug: checker.NoDataLoss, Required: true, Status: checker.Fail, Total: 1,
 		Violations: []checker.Violation{{ID: "producer-1-2", Code: "acked-message-lost"}},
@@ -94,7 +149,7 @@ func TestARunThatDoesNotPassEndsWithCauseAndNextCommand(t *testing.T) {
 	}{
 		{Run{World: "sim"}, lost, "no-data-loss: acked message neither", "pestle shrink runs/a"},
 		{Run{World: "sim", Shrunk: true}, lost, "no-data-loss", "pestle replay runs/a --message producer-1-2"},
-		{Run{World: "sim", Smallest: small}, lost, "It was lost.", small.Command},
+		{Run{World: "sim", Smallest: small}, lost, "The failure needs no fault.", small.Command},
 		{Run{World: "process"}, lost, "no-data-loss", "pestle shrink runs/a"},
 		{Run{World: "docker", Command: "pestle run a", Remedies: remedies}, lost, "no-data-loss", "pestle run a"},
 		{Run{World: "docker", Command: "pestle run a", Remedies: remedies, Diagnosis: &Diagnosis{Remedies: remedies}}, lost, "no-data-loss", "pestle shrink runs/a"},
@@ -123,8 +178,8 @@ func TestOmissionsAreInTheSummaryTheVerdictAndThePage(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]string{
-		summaryText(t, run, verdict, SummaryOptions{}):             "crash: It loses <data>. To test it: --set restore=crash",
-		summaryText(t, run, verdict, SummaryOptions{MaxLines: 15}): "crash, slow-disk;",
+		summaryText(t, run, verdict, SummaryOptions{Verbose: true}): "crash: It loses <data>. To test it: --set restore=crash",
+		summaryText(t, run, verdict, SummaryOptions{}):              "not tested crash, slow-disk",
 		string(line):             `"switch":"--set restore=crash","restores":["faults.0.kind=kill"]`,
 		string(renderPage(t, s)): "It loses &lt;data&gt;. To test it: <code>--set restore=crash</code>",
 	} {

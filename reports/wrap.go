@@ -9,7 +9,11 @@ import (
 	"pestle/internal/format"
 )
 
-// labelWidth is the width of the column of labels, such as "report", at the end of a summary.
+// SummaryWidth is the width, in columns, at which a summary wraps. Paths and commands are
+// never wrapped, so that they can be pasted.
+const SummaryWidth = 100
+
+// labelWidth is the width of the column of labels, such as "report", in a summary.
 const labelWidth = 11
 
 // labelled returns a label and its text, wrapped, with a final newline.

@@ -315,7 +315,7 @@ step_vm() {
 # check_disk_faults NAME FLAG... runs Redis in a container, and requires an effect of each disk fault.
 check_disk_faults() {
 	local out=$tmp/disk-faults-$1
-	expect 0 "$pestle" run .ci/testdata/disk-faults.yaml "${@:2}" --shrink 0 --out "$out" | tee "$out.txt"
+	expect 0 "$pestle" run .ci/testdata/disk-faults.yaml "${@:2}" --shrink 0 --verbose --out "$out" | tee "$out.txt"
 	grep -q '^6 of 6 planned faults took effect' "$out.txt"
 	grep -q 'unsynced writes' "$out/faults.ndjson" # only the FUSE disk counts them
 }
@@ -449,7 +449,7 @@ run_target() {
 has_right_verdict() {
 	case $1 in
 	*-safe) [[ $(<"$tmp/$1.code") == 0 ]] ;;
-	*) [[ $(<"$tmp/$1.code") == 1 ]] && grep -Eq '^ *no-data-loss +fail' "$tmp/$1.txt" ;;
+	*) [[ $(<"$tmp/$1.code") == 1 ]] && grep -Eq '^violated .*no-data-loss' "$tmp/$1.txt" ;;
 	esac
 }
 

@@ -65,6 +65,9 @@ type Progress struct {
 	Elapsed      time.Duration // time since the campaign was started or resumed
 	Running      int           // runs in progress if the campaign adapts their number, or else 0
 	Failed       int64
+	Inconclusive int64         // finished runs with too little evidence
+	Overloaded   int64         // those of them that a busy machine spoiled
+	Errors       int64         // finished runs with a harness error
 	Fingerprints int           // distinct failures (property and cause) seen so far
 	Findings     int           // findings of the failed runs so far
 	PerRun       time.Duration // average time between two finished runs; 0 until a run has finished
@@ -140,7 +143,8 @@ type fleet struct {
 	pace      pace
 	activity  activity
 	published stored.Status
-	regroupAt int64 // number of failed runs at which Progress.Findings is computed again
+	undecided map[stored.Run]undecidedRun // the runs that have neither passed nor failed
+	regroupAt int64                       // number of failed runs at which Progress.Findings is computed again
 
 	warnedOfMachine bool // the user knows that the machine is too small or too busy
 }
@@ -454,6 +458,7 @@ func (f *fleet) addRecord(r result.Record) {
 	}
 	f.progress.Done = int64(len(f.Records))
 	delete(f.repeats, stored.RunOf(r))
+	f.countUndecided(r)
 	if r.Outcome != reports.Failed {
 		return
 	}

@@ -143,7 +143,7 @@ func (x truth) checkCampaign(t *testing.T, dir string, c result.Campaign) {
 		t.Errorf("campaign.json has the findings %v, want %v", got, x.runs)
 	}
 	var terminal strings.Builder
-	must(t, result.Summary(&terminal, dir, c, false))
+	must(t, result.VerboseSummary(&terminal, dir, c, false))
 	for fingerprint, n := range x.runs {
 		if !strings.Contains(terminal.String(), fmt.Sprintf("(fingerprint %s)\n  rate      %d of", fingerprint, n)) {
 			t.Errorf("the terminal lacks %s in %d runs:\n%s", fingerprint, n, &terminal)
@@ -166,11 +166,16 @@ func (x truth) checkDecision(t *testing.T, d Decision) {
 		return out.String()
 	}
 	page := render(func(w io.Writer, d Decision) error { return HTML(w, d, func(string) string { return "" }) })
-	_, terminal, _ := strings.Cut(render(Summary), "Hazards tested:")
+	_, untested, _ := strings.Cut(render(Summary), "\nnot tested ")
 	_, markdown, _ := strings.Cut(strings.ReplaceAll(render(Markdown), `\`, ""), "**Hazards tested:**")
 	x.checkHazards(t, "gate.json", func(name string) string { return statusInList(d.Hazards[0].Hazards, name) })
 	x.checkHazards(t, "the gate's page", func(name string) string { return statusOnPage(page, name) })
-	x.checkHazards(t, "the gate's summary", func(name string) string { return statusInText(terminal, "Not tested:", name) })
+	untested, _, _ = strings.Cut(untested, "\n")
+	for name, status := range x.hazards {
+		if strings.Contains(untested, name) != (status == "untested") {
+			t.Errorf("%s is %s, and the gate's summary has not tested %q", name, status, untested)
+		}
+	}
 	x.checkHazards(t, "Markdown", func(name string) string { return statusInText(markdown, "**Not tested:**", name) })
 
 	failed := map[string][]string{"JUnit": failedInJUnit(t, render(JUnit)), "SARIF": failedInSARIF(t, render(SARIF))}

@@ -102,27 +102,14 @@ func TestReportsForServices(t *testing.T) {
 	}
 }
 
-// The summary has at most ten lines, and never spends one of them to hide a single check.
-func TestSummaryLength(t *testing.T) {
+func TestTheSummaryCountsTheChecksThatItLeavesOut(t *testing.T) {
 	ofService := func(c *Campaign) { c.Scenarios[0].Hazards = []checker.Hazard{} }
-	faults := func(kinds ...string) string {
-		return policy + "    faults: [{kind: " + strings.Join(kinds, "}, {kind: ") + "}]\n"
-	}
-	for _, c := range []struct {
-		policy, report string
-		checks         int
-		want           string
-	}{
-		{policy, "", 5, ""},
-		{policy, "gate/gate.html", 5, "All checks are in gate/gate.html\n"},
-		{faults("pause", "stop", "reset", "cut", "power-loss"), "", 3, "Showing 3 of these 5 checks; --out DIR writes all checks to files\n"},
-		{faults("pause", "stop", "reset", "cut", "power-loss", "wipe"), "gate/gate.html", 3, "Showing 3 of these 6 checks; all checks are in gate/gate.html\n"},
-	} {
-		var b strings.Builder
-		err := SummaryWithReport(&b, decided(t, c.policy, today, swarm(ofService)), c.report)
-		text := b.String()
-		if err != nil || strings.Count(text, "\n  ✓")+strings.Count(text, "\n  ?") != c.checks || !strings.Contains(text, c.want) {
-			t.Errorf("error %v; want %d checks and %q in\n%s", err, c.checks, c.want, text)
+	demanding := policy + "    faults: [{kind: pause}, {kind: stop}, {kind: reset}, {kind: cut}, {kind: power-loss}, {kind: wipe}]\n"
+	var b strings.Builder
+	must(t, SummaryWithReport(&b, decided(t, demanding, today, swarm(ofService)), "gate/gate.html"))
+	for _, want := range []string{"6 of ", "also       The report has 3 more.\n", "report     gate/gate.html\n"} {
+		if !strings.Contains(b.String(), want) {
+			t.Errorf("the summary lacks %q:\n%s", want, &b)
 		}
 	}
 }

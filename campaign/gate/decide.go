@@ -202,6 +202,9 @@ func Decide(p Policy, campaigns []Campaign, day time.Time) Decision {
 	g.checkScenarios()
 	g.checkFindings()
 	g.checkExceptions()
+	for i := range campaigns {
+		g.agreeOnRerun(&campaigns[i])
+	}
 	slices.SortStableFunc(g.results, func(a, b Result) int {
 		return cmp.Or(cmp.Compare(rank(a.Status), rank(b.Status)), cmp.Compare(a.rankAsCause(), b.rankAsCause()))
 	})
@@ -269,7 +272,7 @@ func (g *evaluator) checkFresh(c Campaign) {
 	case err != nil:
 		g.addResult(ruleNewRun, reports.Failed, "", c.Dir, next, "the campaign does not record when it ran: run it again in a new directory")
 	default:
-		g.check(age <= g.MaxAge, ruleNewRun, reports.Failed, "", c.Dir, "move the old directory away so that the campaign starts afresh, then run: "+next,
+		g.check(age <= g.MaxAge, ruleNewRun, reports.Failed, "", c.Dir, c.afresh(),
 			"the newest run is from %s (%s)", newest.Format(time.DateOnly), ago(age))
 	}
 }

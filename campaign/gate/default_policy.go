@@ -11,9 +11,19 @@ import (
 	"pestle/internal/gap"
 )
 
-// defaultSeeds is the number of conclusive runs that the default policy requires. That many seeds of
+// DefaultSeeds is the number of conclusive runs that the default policy requires. That many seeds of
 // "faults: hazards" take turns at all hazards.
-const defaultSeeds = 4
+const DefaultSeeds = 4
+
+// defaultInconclusive is the percentage of the runs that the default policy allows to be inconclusive.
+const defaultInconclusive = 25
+
+// RulesOutGreen reports whether the runs so far keep the default policy from passing a campaign of all planned
+// runs, however the others end. inconclusive leaves out the runs that a busy machine spoiled, which can be repeated.
+func RulesOutGreen(planned, failed, inconclusive int64) bool {
+	leavesTooFew := planned >= DefaultSeeds && planned-inconclusive < DefaultSeeds
+	return failed > 0 || leavesTooFew || 100*inconclusive > defaultInconclusive*planned
+}
 
 // DefaultPolicy returns the policy for a gate that is given none. For each system in the campaigns, it
 // requires the properties of their scenarios in four conclusive runs, a conclusive run of each scenario,
@@ -66,8 +76,8 @@ func defaultTarget(kind string, scenarios []result.Scenario) string {
 	if properties == nil { // no run has a verdict, which the gate reports
 		properties = []string{checker.NoDataLoss}
 	}
-	return fmt.Sprintf("{kind: %s, scenarios: [%s], seeds: %d, max_inconclusive: 25%%, accept: [%s], hazards: %s, properties: [%s]}",
-		yamlWord(kind), strings.Join(names, ", "), defaultSeeds, gap.BusyMachine, allHazards, strings.Join(properties, ", "))
+	return fmt.Sprintf("{kind: %s, scenarios: [%s], seeds: %d, max_inconclusive: %d%%, accept: [%s], hazards: %s, properties: [%s]}",
+		yamlWord(kind), strings.Join(names, ", "), DefaultSeeds, defaultInconclusive, gap.BusyMachine, allHazards, strings.Join(properties, ", "))
 }
 
 // yamlWord quotes a name unless YAML reads it as text without quotes.

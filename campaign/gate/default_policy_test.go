@@ -68,7 +68,7 @@ func TestTheFirstLineNamesARareLoss(t *testing.T) {
 	if err := Summary(&out, decided(t, targetWith("seeds: 1"), today, c)); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.HasPrefix(out.String(), "RED  data was lost") {
+	if !strings.HasPrefix(out.String(), "RED  Data was lost") {
 		t.Errorf("the summary is:\n%s", &out)
 	}
 }

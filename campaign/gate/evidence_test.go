@@ -295,7 +295,7 @@ func TestAGreenSummaryShowsItsControlFirst(t *testing.T) {
 		if err := write(&b, d); err != nil {
 			t.Fatal(err)
 		}
-		_, checks, _ := strings.Cut(b.String(), "✓")
+		_, checks, _ := strings.Cut(strings.Replace(b.String(), "\npassed  ", "✓", 1), "✓")
 		if first, _, _ := strings.Cut(checks, "\n"); !strings.Contains(first, "control swarm") {
 			t.Errorf("%s does not begin with the control:\n%s", name, &b)
 		}

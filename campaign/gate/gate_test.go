@@ -246,7 +246,7 @@ func wellFormed(t *testing.T, d Decision) {
 	if err := xml.Unmarshal(asJUnit.Bytes(), &suites{}); err != nil {
 		t.Errorf("JUnit: %v", err)
 	}
-	if n := strings.Count(summary.String(), "\n"); n > 13 { // ten, two for the hazards, and the default policy
+	if n := strings.Count(summary.String(), "\n"); n > 20 || n > 10 && d.Status == reports.Passed {
 		t.Errorf("%d lines for people:\n%s", n, summary.String())
 	}
 }

@@ -65,7 +65,11 @@ func (g *evaluator) checkHazards(t Target, of []part) {
 	item := t.Kind + " hazards"
 	hazards := hazardsOf(of)
 	if hazards == nil && slices.Contains(t.Hazards, allHazards) {
-		g.addResult(ruleHazard, reports.Inconclusive, t.At, item, of[0].in.afresh(), "no recent conclusive run has recorded its hazards")
+		next := of[0].in.afresh()
+		if totalRuns(of).Conclusive() == 0 { // the campaign is not too old, it has no evidence yet
+			next = moreSeeds(of, 1)
+		}
+		g.addResult(ruleHazard, reports.Inconclusive, t.At, item, next, "no recent conclusive run has recorded its hazards")
 		return
 	}
 	if hazards == nil {
@@ -187,7 +191,7 @@ func withoutClaims(arguments string) string {
 
 // stepToMeetHazards returns the step for a scenario with "faults: hazards" that has missed one.
 func (p part) stepToMeetHazards(same []part) string {
-	step := moreSeeds(same, max(defaultSeeds, p.Runs.Done))
+	step := moreSeeds(same, max(DefaultSeeds, p.Runs.Done))
 	for _, g := range p.tested().Gaps {
 		if g.Cause == gap.Omitted && strings.HasPrefix(g.Switch, "--set ") || slices.Contains(known.IDs(), g.Name) {
 			return step + "; if more seeds do not help, the omission " + g.Name + " has its faults"
@@ -199,7 +203,7 @@ func (p part) stepToMeetHazards(same []part) string {
 // variantCommand returns the command that runs the scenario with further arguments, in a directory beside that
 // of its campaign.
 func (p part) variantCommand(arguments, suffix string) string {
-	words := []string{"pestle campaign", format.QuotedPath(p.File), "--world", format.Quoted(p.World), "--seeds", strconv.Itoa(defaultSeeds)}
+	words := []string{"pestle campaign", format.QuotedPath(p.File), "--world", format.Quoted(p.World), "--seeds", strconv.Itoa(DefaultSeeds)}
 	for _, setting := range scenarios.SealSettings(p.in.Settings) {
 		key, _, _ := strings.Cut(setting, "=")
 		if !strings.Contains(arguments, " "+key+"=") && !strings.Contains(arguments, " '"+key+"=") {
@@ -209,6 +213,7 @@ func (p part) variantCommand(arguments, suffix string) string {
 	if label := p.tested().Label; label != "" {
 		words = append(words, "--subject", format.Quoted(label))
 	}
+	words = append(words, paceFlags.FindAllString(p.in.Command, -1)...)
 	words = append(words, arguments, "--out", format.QuotedPath(filepath.Clean(p.in.Dir)+"-"+suffix))
 	return strings.Join(slices.DeleteFunc(words, func(word string) bool { return word == "" }), " ")
 }

@@ -115,24 +115,6 @@ func (g *evaluator) waiver(scenario string, k kind) string {
 		format.Printable(scenario), format.Printable(what), g.day.AddDate(0, 0, days).Format(time.DateOnly), ownerPlaceholder, reasonPlaceholder)
 }
 
-// afresh returns the step that runs a campaign again without its results.
-func (c *Campaign) afresh() string {
-	return "move " + format.QuotedPath(c.Dir) + " away, then run: " + c.Command
-}
-
-// moreSeeds returns the step that adds runs to the last of some campaigns.
-func moreSeeds(of []part, runs int64) string {
-	c := of[len(of)-1].in
-	seeds := func(n uint64) string { return fmt.Sprintf(" --seeds %d ", n) }
-	switch {
-	case c.Shard != nil || c.unfinished != "" || c.origin.otherBuild || runs <= 0 || !strings.Contains(c.Command, seeds(c.Seeds)):
-		return "run more seeds"
-	case c.Planned()-c.Runs.Done >= runs:
-		return "run more seeds: " + c.Command
-	}
-	return "run more seeds: " + strings.Replace(c.Command, seeds(c.Seeds), seeds(c.Seeds+uint64(runs)), 1)
-}
-
 // repeatsOnResume reports whether resuming the campaign runs a seed of the scenario again that had
 // this outcome.
 func (p part) repeatsOnResume(outcome reports.Outcome) bool {

@@ -1,7 +1,9 @@
 package gate
 
 import (
+	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -58,9 +60,9 @@ func TestRunsThatAvoidAKnownBugDoNotShowThatItIsFixed(t *testing.T) {
 func TestTheNextStepResumesACampaignThatCanRecover(t *testing.T) {
 	const command = "pestle campaign orders.yaml --seeds 4 --out from-1"
 	for want, first := range map[string]result.Record{
-		"repeats these runs: " + command:                     {Outcome: reports.HarnessError},
-		"when it has more, resume the campaign":              {Outcome: reports.Inconclusive, Overloaded: true},
-		"pestle campaign orders.yaml --seeds 5 --out from-1": {Outcome: reports.Inconclusive},
+		"repeats these runs: pestle campaign orders.yaml --seeds 5": {Outcome: reports.HarnessError},
+		"when it has more, resume the campaign":                     {Outcome: reports.Inconclusive, Overloaded: true},
+		"pestle campaign orders.yaml --seeds 5 --out from-1":        {Outcome: reports.Inconclusive},
 	} {
 		c := natsCampaign(1, func(_ *subject.Subject, r []result.Record) {
 			r[0].Outcome = first.Outcome
@@ -116,5 +118,31 @@ func TestNoFormatPromisesThatOneEpisodeFailsAlone(t *testing.T) {
 		if !strings.Contains(b.String(), "may need more than this episode") {
 			t.Errorf("%s lacks the hint:\n%s", name, &b)
 		}
+	}
+}
+
+func TestAllStepsThatRunACampaignAgainAgree(t *testing.T) {
+	const command = "pestle campaign orders.yaml --seeds %d --parallel 1 --out nightly"
+	c := &Campaign{Dir: "nightly", Campaign: result.Campaign{Command: fmt.Sprintf(command, 4), Seeds: 4}}
+	other := "pestle campaign orders.yaml --seeds 4 --parallel 1 --out nightly-root"
+	steps := func(asked ...string) (agreed []string) {
+		var g evaluator
+		for _, next := range asked {
+			g.results = append(g.results, Result{Status: reports.Inconclusive, Next: next})
+		}
+		g.agreeOnRerun(c)
+		for _, r := range g.results {
+			agreed = append(agreed, r.Next)
+		}
+		return agreed
+	}
+	eight := fmt.Sprintf(command, 8)
+	got := steps("resume: "+c.Command, "run more seeds: "+eight+"; or not", other)
+	if want := []string{"resume: " + eight, "run more seeds: " + eight + "; or not", other}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	got = steps(c.afresh(), "run more seeds: "+eight)
+	if want := "move nightly away, then run: " + eight; !slices.Equal(got, []string{want, want}) {
+		t.Errorf("got %q, want %q twice", got, want)
 	}
 }

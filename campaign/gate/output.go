@@ -27,46 +27,9 @@ func JSON(w io.Writer, d Decision) error {
 	return nil
 }
 
-// summaryLines is the maximum length of the summary. The report files contain all results.
-const summaryLines = 10
-
-// fitting returns how many of the results fit into a number of lines.
-func fitting(results []Result, lines int) int {
-	for i, r := range results {
-		lines -= strings.Count(r.lines(), "\n")
-		if lines < 0 {
-			return i
-		}
-	}
-	return len(results)
-}
-
-// lines returns a result as the summary prints it.
-func (r Result) lines() string {
-	text := fmt.Sprintf("  %s %s: %s\n", page.Glyph(string(r.Status)), format.Printable(r.Subject), format.Printable(r.Text))
-	for _, line := range r.details() {
-		text += fmt.Sprintf("    %s: %s\n", line[0], format.Printable(line[1]))
-	}
-	if r.Waiver != "" {
-		text += "    " + waiverLabel + "\n      " + format.Printable(r.Waiver) + "\n"
-	}
-	return text
-}
-
 // showsStrength reports whether a check is about how hard the runs tried: their load, their faults, their hazards or a control.
 func (r Result) showsStrength() bool {
 	return r.Rule == ruleExposure || r.Rule == ruleHazard || r.Rule == ruleControl
-}
-
-// rankInPass returns the position of a check in the summary of a green decision.
-func (r Result) rankInPass() int {
-	switch {
-	case r.Waived, r.isLimit():
-		return 0
-	case r.showsStrength():
-		return 1
-	}
-	return 2
 }
 
 // word returns the display label of a gate outcome.
@@ -127,65 +90,24 @@ func (d Decision) reservations() (text string) {
 // the campaigns' warnings.
 func faultLine(d Decision) string {
 	var sum reports.FaultSummary
-	var warnings []string
 	for _, c := range d.Campaigns {
 		sum.Planned += c.FaultsPlanned
 		sum.TookEffect += c.FaultsTookEffect
-		if c.Warning != "" {
-			warnings = append(warnings, c.Warning)
-		}
 	}
 	total := format.UpperFirst(sum.Total())
 	if slices.ContainsFunc(d.Results, func(r Result) bool { return r.Rule == ruleControl }) {
 		total += ", including those of the controls"
 	}
-	return strings.Join(append([]string{total + "."}, warnings...), " ")
+	return strings.Join(append([]string{total + "."}, campaignWarnings(d)...), " ")
 }
 
-// Summary is SummaryWithReport for a decision that was not written to files.
-func Summary(w io.Writer, d Decision) error { return SummaryWithReport(w, d, "") }
-
-// SummaryWithReport prints a decision in ten lines and its hazards, or as many as its first check needs. If the gate is green, it lists
-// the first checks. Otherwise it ends with the most severe checks that did not pass, each
-// with its next step. report is the file that lists all checks, or "".
-func SummaryWithReport(w io.Writer, d Decision, report string) error {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s  %s\n", word(d.Status), format.Printable(headline(d)))
-	printTested(&b, d)
-	shown := d.Results
-	if d.Status == reports.Passed { // show fault coverage, so that a pass cannot hide weak testing
-		fmt.Fprintf(&b, "%s\n", format.Printable(faultLine(d)))
-		shown = slices.Clone(shown)
-		slices.SortStableFunc(shown, func(a, b Result) int { return a.rankInPass() - b.rankInPass() })
-	} else {
-		shown = slices.DeleteFunc(slices.Clone(shown), func(r Result) bool { return r.Status == reports.Passed })
+func campaignWarnings(d Decision) (warnings []string) {
+	for _, c := range d.Campaigns {
+		if c.Warning != "" {
+			warnings = append(warnings, c.Warning)
+		}
 	}
-	where := "--out DIR writes all checks to files"
-	if report != "" {
-		where = "all checks are in " + format.Printable(report)
-	}
-	room := summaryLines - strings.Count(b.String(), "\n")
-	if d.DefaultPolicy != "" {
-		room++
-	}
-	if d.Status != reports.Passed && d.testedHazards() != "" {
-		const hazardLines = 2 // they must not push a finding off the screen
-		room += hazardLines
-	}
-	switch all := len(shown); {
-	case fitting(shown, room) < all && all > 1:
-		shown = shown[:max(1, min(fitting(shown, room-1), all-2))] // a line that hides one check would save nothing
-		fmt.Fprintf(&b, "Showing %d of these %d checks; %s\n", len(shown), all, where)
-	case report != "" && fitting(shown, room-1) == all:
-		fmt.Fprintf(&b, "%s\n", format.UpperFirst(where))
-	}
-	for _, r := range shown {
-		b.WriteString(r.lines())
-	}
-	if _, err := io.WriteString(w, b.String()); err != nil {
-		return fmt.Errorf("print the decision: %w", err)
-	}
-	return nil
+	return warnings
 }
 
 // Markdown writes a decision as Markdown, for display on a pull request.

@@ -65,15 +65,15 @@ func TestTheGateKnowsWhatWasTested(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{"seeds: 4, version: '2.15', scenarios: [orders], faults: [{kind: kill, role: producer}]", "subject: abc", plain, 0, "Tested: nats 2.15.4, subject abc"},
-		{"seeds: 4", "", warned, 0, "Warning: orders: It exited. (seed 2)"},
+		{"seeds: 4, version: '2.15', scenarios: [orders], faults: [{kind: kill, role: producer}]", "subject: abc", plain, 0, "on nats 2.15.4, subject abc"},
+		{"seeds: 4", "", warned, 0, "warning    orders: It exited. (seed 2)"},
 		{"seeds: 4, version: '2.1'", "", plain, 1, "but 2.1 is required"},
 		{"seeds: 4", "subject: abd", plain, 1, "but abd is required"},
 		{"seeds: 4, scenarios: [deleted]", "", plain, 3, "scenario deleted"},
 		{"seeds: 4, faults: [{kind: kill, role: broker}]", "", plain, 3, "kill on broker: took effect 0 times"},
-		{"seeds: 4", "", replaced, 3, "run as root\n    or: add to the policy's target: accept: [power-loss]"},
+		{"seeds: 4", "", replaced, 3, "run as root\nor         add to the policy's target: accept: [power-loss]"},
 		{"seeds: 4, accept: [power-loss]", "", replaced, 0, "with 1 waiver"},
-		{"seeds: 4, accept: [step-faults]", "", replaced, 3, "Not tested: step-faults, power-loss"},
+		{"seeds: 4, accept: [step-faults]", "", replaced, 3, "not tested step-faults, power-loss"},
 		{"seeds: 4", "", aged, 3, "1 run older than"},
 		{"seeds: 3, faults: [{kind: kill, role: producer, times: 4}]", "", aged, 3, "took effect 3 times"},
 		{"seeds: 4", "", []Campaign{agedWithoutRecords}, 3, "is needed"},

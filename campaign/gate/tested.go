@@ -146,32 +146,6 @@ func (d Decision) assumes() string {
 	return strings.Join(slices.Compact(all), "; ")
 }
 
-// printTested prints what was tested and what was not, in at most six lines, and the warnings of passed runs.
-func printTested(b *strings.Builder, d Decision) {
-	const shown = 3
-	var tested, gaps []string
-	for _, t := range d.Tested[:min(len(d.Tested), shown)] {
-		tested = append(tested, fmt.Sprintf("%s (%s, %s)", t.Subject, strings.TrimSpace(t.Scenario+" in "+t.World+" "+t.Flags()), t.Extent()))
-	}
-	if more := len(d.Tested) - shown; more > 0 {
-		tested = append(tested, fmt.Sprintf("and %d more", more))
-	}
-	for _, g := range d.notTested() {
-		if g.Replaced {
-			g.Name += " (replaced by a weaker fault)"
-		}
-		gaps = append(gaps, g.Name)
-	}
-	for _, line := range [][2]string{{"Policy: ", d.DefaultPolicy}, {"Tested: ", strings.Join(tested, "; ")}, {"Assumes: ", d.assumes()}, {"Hazards tested: ", d.testedHazards()}, {"Not tested: ", strings.Join(gaps, ", ")}, {"", d.untested().Caveat()}} {
-		if line[1] != "" {
-			fmt.Fprintf(b, "%s%s\n", line[0], format.Printable(line[1]))
-		}
-	}
-	for _, warning := range d.warnings() {
-		fmt.Fprintf(b, "Warning: %s\n", format.Printable(warning))
-	}
-}
-
 func markdownTested(b *strings.Builder, d Decision) {
 	if len(d.Tested) == 0 {
 		return

@@ -125,6 +125,9 @@ func printFigures(b *strings.Builder, s Scenario) {
 	if f == nil {
 		return
 	}
+	if warning := f.Load.Warning(); warning != "" {
+		printLine(b, "warning: "+warning)
+	}
 	for _, line := range f.Lines() {
 		fmt.Fprintf(b, "  %s\n", reports.Wrap(line.Name+": "+format.Printable(line.Value), 4))
 	}

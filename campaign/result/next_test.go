@@ -34,8 +34,7 @@ func explained(t *testing.T, world string, suspect reports.Suspect) string {
 func TestTheSummaryExplainsAFindingAsItsRunDoes(t *testing.T) {
 	text := explained(t, "docker", reports.Suspect{Episode: 2, Fault: 5})
 	for _, want := range []string{
-		"hazards tested: power-loss (failed)\n", "it exited\n            > bad file\n",
-		"cause      Redis does not start after a power loss.\nsuspect    the second blow\nhint       Sync more often.\n",
+		"FAIL  Redis does not start after a power loss.\ncause      comes-back: it exited\nlog        > bad file\nsuspect    the second blow\nhint       Sync more often.\n",
 		"hint       The failure may need more than this episode.",
 		"next       pestle replay out/runs/a --only episode-2\n",
 	} {

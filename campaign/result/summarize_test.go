@@ -265,7 +265,7 @@ func TestSummarySaysWhatAnInvariantMeans(t *testing.T) {
 	if err := Summary(&b, "out", c, false); err != nil {
 		t.Fatal(err)
 	}
-	if want := "cause      invariants: one-leader: two brokers were leader"; !strings.Contains(b.String(), want) {
+	if want := "FAIL  Two brokers were leader of one group in the same term. An acknowledged message can"; !strings.Contains(b.String(), want) {
 		t.Errorf("the summary lacks %q:\n%s", want, b.String())
 	}
 }
@@ -280,8 +280,15 @@ func TestSummary(t *testing.T) {
 	if err := Summary(&b, "out", c, false); err != nil {
 		t.Fatal(err)
 	}
+	brief := b.String()
+	if !strings.HasPrefix(brief, "FAIL  The broker loses acknowledged messages.") || strings.Count(brief, "\n") > 20 || !strings.Contains(brief, "(the time budget ran out)") {
+		t.Errorf("the summary is:\n%s", brief)
+	}
+	if err := VerboseSummary(&b, "out", c, false); err != nil {
+		t.Fatal(err)
+	}
 	for _, line := range []string{
-		"FAIL  3 of 5 runs failed: no-data-loss in 2 runs, no-data-corruption in 1 run",
+		"runs       3 of 5 runs failed: no-data-loss in 2 runs, no-data-corruption in 1 run",
 		"5 of 300 runs finished (the time budget ran out), 6 per minute with 2 workers",
 		"tiny in sim: 2 passed, 3 failed\n",
 		"finding 1  no-data-loss: acked and gone",
@@ -289,7 +296,7 @@ func TestSummary(t *testing.T) {
 		"only in runs that also have an earlier finding",
 		"run tiny 3\n            out/runs/tiny-3",
 		"finding 2  no-data-corruption: other bytes",
-		"resume     pestle campaign tiny\ncause      no-data-loss: acked and gone\nnext       run tiny 3\n",
+		"resume     pestle campaign tiny\nnext       run tiny 3\n",
 	} {
 		if !strings.Contains(b.String(), line) {
 			t.Errorf("the summary lacks %q:\n%s", line, b.String())
@@ -300,7 +307,7 @@ func TestSummary(t *testing.T) {
 func summaryOf(t *testing.T, a About, records ...Record) string {
 	t.Helper()
 	var b strings.Builder
-	if err := Summary(&b, "out", Summarize(a, records), false); err != nil {
+	if err := VerboseSummary(&b, "out", Summarize(a, records), false); err != nil {
 		t.Fatal(err)
 	}
 	return strings.Join(strings.Fields(b.String()), " ")
@@ -332,7 +339,7 @@ func TestTheSummaryExplainsItsGapsAndKnownBugs(t *testing.T) {
 	text := summaryOf(t, a, r)
 	for _, want := range []string{
 		"in the image valkey/valkey:8", "not tested: No write was torn (power-loss-model)", "power-loss, sync-error: It needs root.",
-		"the known bug nats-7549", "--set avoid=all",
+		"known bug nats-7549", "--set avoid=all",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the summary lacks %q: %s", want, text)

@@ -5,91 +5,104 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"pestle/checker"
 	"pestle/internal/format"
+	"pestle/internal/gap"
 	"pestle/reports"
+	"pestle/reports/figures"
 	"pestle/reports/page"
 )
 
-// SummaryLines limits how many findings, reasons or names Summary prints per list.
-// campaign.json has the full lists.
-const SummaryLines = 10
+// This file lays out a campaign's summary, which says what happened, why, and what to do next.
 
-// Summary prints a campaign's results for a terminal: the outcome, the required and the
-// violated properties, and the distinct failures. If the campaign did not pass, it ends
-// with the main cause and a command to run next. dir is the campaign's directory. If color
-// is true the outcome is coloured; colour carries no extra information.
+// Summary prints a campaign's result for a terminal, in the lines that reports.LinesFor allows: the outcome, its
+// main cause, what was not tested, and the command to run next. dir is the campaign's directory. If color is
+// true the outcome is coloured; colour carries no extra information.
 func Summary(w io.Writer, dir string, c Campaign, color bool) error {
-	return printSummary(w, dir, c, color, false)
+	s := newPrintout(dir, c, color)
+	s.addOverview()
+	s.addCommands()
+	return printText(w, s.Fit(reports.LinesFor(c.Status)))
 }
 
-// VerboseSummary is like Summary, but also prints every property and the coverage.
+// VerboseSummary is like Summary, but also prints every scenario, property and finding, and the coverage.
 func VerboseSummary(w io.Writer, dir string, c Campaign, color bool) error {
-	return printSummary(w, dir, c, color, true)
+	s := newPrintout(dir, c, color)
+	s.Block(reports.Always, details(dir, c))
+	s.List(reports.Always, "warning", 0, c.warningsAboutRuns())
+	s.addCommands()
+	return printText(w, s.Whole())
 }
 
-func printSummary(w io.Writer, dir string, c Campaign, color, verbose bool) error {
-	var b strings.Builder
-	headline(&b, c, color)
-	for _, s := range c.Scenarios {
-		table(&b, s, verbose)
-	}
-	for i, f := range c.Findings {
-		finding(&b, dir, i+1, f)
-	}
-	reasons(&b, "harness errors", c.HarnessErrors)
-	reasons(&b, "inconclusive runs", c.Inconclusive)
-	b.WriteByte('\n')
-	if verbose {
-		coverage(&b, c)
-	}
-	if verbose || c.Determinism.Diverged > 0 {
-		determinism(&b, c.Determinism)
-	}
-	fmt.Fprintf(&b, "report     %s\n", format.Path(filepath.Join(dir, reports.ReportName)))
-	if verbose {
-		fmt.Fprintf(&b, "campaign   %s\n", format.Path(filepath.Join(dir, Name)))
-	}
-	if c.Shard != nil {
-		fmt.Fprintf(&b, "shard      %s, %s; combine all shards with pestle merge\n", c.Shard, c.Range())
-	}
-	if c.Resumable() {
-		fmt.Fprintf(&b, "resume     %s\n", format.Printable(c.Command))
-	}
-	if cause, next := mainCause(dir, c); cause != "" {
-		fmt.Fprintf(&b, "cause      %s\n", format.Printable(cause))
-		if len(c.Findings) > 0 {
-			printLabelled(&b, "%-11s", c.Findings[0].First.Explanation.Lines())
-		}
-		if c.Status == reports.Inconclusive && c.Advice != "" {
-			fmt.Fprintf(&b, "hint       %s\n", reports.Wrap(format.Printable(format.UpperFirst(c.Advice))+".", len("hint       ")))
-		}
-		if caveat := reports.CaveatOf(next); caveat != "" {
-			printLabelled(&b, "%-11s", [][2]string{{"hint", caveat}})
-		}
-		fmt.Fprintf(&b, "next       %s\n", format.Printable(next))
-	}
-	if _, err := io.WriteString(w, b.String()); err != nil {
+func printText(w io.Writer, text string) error {
+	if _, err := io.WriteString(w, text); err != nil {
 		return fmt.Errorf("print the summary: %w", err)
 	}
 	return nil
 }
 
-// mainCause returns the most frequent reason for the campaign's status, and the command that
-// reproduces it. Both are empty if every finished run passed.
-func mainCause(dir string, c Campaign) (cause, next string) {
-	switch {
-	case len(c.Findings) > 0:
-		f := c.Findings[0]
-		return cmp.Or(f.Headline(), f.Property+": "+f.describeCause()), c.Next(dir, f)
-	case len(c.HarnessErrors) > 0:
-		return c.HarnessErrors[0].Example, c.HarnessErrors[0].Command
-	case len(c.Inconclusive) > 0:
-		return c.Inconclusive[0].Example, c.Inconclusive[0].Command
+// printout is the summary of a campaign for a terminal.
+type printout struct {
+	reports.Screen
+	dir string
+	c   Campaign
+}
+
+// newPrintout returns a printout that has the outcome and its cause.
+func newPrintout(dir string, c Campaign, color bool) *printout {
+	s := &printout{dir: dir, c: c}
+	word := strings.ToUpper(c.StatusWord())
+	if len(c.Findings) == 0 {
+		s.Headline(c.Status, word, format.UpperFirst(cmp.Or(c.Reason, c.Bound.Text))+".", color)
+		if c.Status == reports.Inconclusive && c.Advice != "" {
+			s.Prose(reports.Always, "hint", format.UpperFirst(c.Advice)+".")
+		}
+		return s
 	}
-	return "", ""
+	f := c.Findings[0]
+	story := f.shrunkStory()
+	s.Headline(c.Status, word, cmp.Or(f.Headline(), story, f.sentence()), color)
+	if story == "" || f.Headline() != "" { // a story follows a message of its own
+		words, log := reports.SplitDetail(f.First.Detail)
+		s.Prose(reports.Always, "cause", f.Property+": "+words)
+		if len(log) > 0 { // the run's report has the earlier lines
+			s.Prose(reports.Wanted, "log", "> "+log[len(log)-1])
+		}
+	}
+	for _, line := range f.First.Explanation.Lines() {
+		if story == "" || line[0] == "hint" {
+			s.Prose(reports.Wanted, line[0], line[1])
+		}
+	}
+	if bug := f.Known(); bug != nil {
+		s.Prose(reports.Wanted, "known bug", bug.String()+". To test past it, add "+bug.Switch()+", or --set avoid=all for every known bug.")
+	}
+	if story != "" && f.Story.Simulation != nil {
+		s.Prose(reports.Useful, "simulator", f.Story.Simulation.Sentence)
+	}
+	s.Prose(reports.Always, "runs", c.Reason)
+	s.List(reports.Wanted, "also", 2, describeIndependent(c.Findings[1:]))
+	return s
+}
+
+// shrunkStory says what went wrong in the finding's smallest run, and which faults that needs. It returns "" if the
+// finding was not shrunk.
+func (f Finding) shrunkStory() string {
+	if f.Story == nil || f.Story.Error != "" {
+		return ""
+	}
+	return strings.TrimSpace(f.Story.Told + " " + checker.RiskOf(f.Property, f.Code))
+}
+
+// sentence returns the cause of a finding as a sentence.
+func (f Finding) sentence() string {
+	if meaning := checker.DescribeInvariant(f.Cause); f.Property == checker.Invariants && meaning != "" {
+		return format.UpperFirst(meaning) + ". " + checker.RiskOf(f.Property, f.Cause)
+	}
+	return cmp.Or(reports.DescribeHarm(f.Property, f.Code), format.UpperFirst(f.Cause)+".")
 }
 
 // describeCause returns the cause of a finding. It adds the meaning of an invariant to its name.
@@ -99,6 +112,16 @@ func (f Finding) describeCause() string {
 		return f.Cause
 	}
 	return f.Cause + ": " + meaning
+}
+
+// describeIndependent returns a line for each finding that has runs without an earlier one.
+func describeIndependent(findings []Finding) (lines []string) {
+	for _, f := range findings {
+		if !f.IsSecondary() {
+			lines = append(lines, fmt.Sprintf("%s (%s, in %s)", cmp.Or(f.Headline(), f.sentence()), f.Property, format.Counted(f.Rate.K, "run")))
+		}
+	}
+	return lines
 }
 
 // StatusWord returns the first words of the campaign's headline. If some runs passed and the others
@@ -111,230 +134,122 @@ func (c Campaign) StatusWord() string {
 	return page.StatusWord(string(c.Status))
 }
 
-func headline(b *strings.Builder, c Campaign, color bool) {
-	word := strings.ToUpper(c.StatusWord())
-	if color {
-		code := map[reports.Outcome]string{reports.Passed: "32", reports.Failed: "31", reports.Inconclusive: "33", reports.HarnessError: "35"}[c.Status]
-		word = "\x1b[1;" + code + "m" + word + "\x1b[0m"
-	}
-	reason := c.Reason
-	if reason == "" {
-		reason = c.Bound.Text
-	}
-	fmt.Fprintf(b, "\n%s  %s\n", word, format.Printable(reason))
-	if warning := c.FaultWarning(); warning != "" {
-		fmt.Fprintf(b, "%s\n", format.Printable(warning))
-	}
-	ended := map[Ended]string{
+// describeFinished says how many runs have finished, and why the others have not.
+func (c Campaign) describeFinished() string {
+	why := map[Ended]string{
 		EndedBudget: " (the time budget ran out)", EndedFinding: " (stopped at the first failure)", EndedInterrupted: " (interrupted)",
 		EndedError: " (stopped by a harness error)",
 	}[c.Ended]
-	fmt.Fprintf(b, "%s of %s finished%s", format.Number(c.Runs.Done), format.Counted(c.Planned(), "run"), ended)
-	if c.Throughput.PerMinute > 0 { // pestle merge runs no seeds, so it has no rate
-		fmt.Fprintf(b, ", %s per minute with %s", format.Number(c.Throughput.PerMinute), format.Counted(int64(c.Throughput.Workers), "worker"))
-	}
-	b.WriteString("\n")
-	for _, note := range []string{c.AttemptsNote(), c.ReuseNote()} {
-		if note != "" {
-			fmt.Fprintf(b, "%s\n", reports.Wrap(format.Printable(note), 0))
-		}
-	}
-	b.WriteString(c.FaultSummary.Text())
+	return fmt.Sprintf("%s of %s finished%s", format.Number(c.Runs.Done), format.Counted(c.Planned(), "run"), why)
 }
 
-// tally is a count with its label, such as 3 and "failed".
-type tally struct {
-	n     int64
-	label string
-}
-
-// nonZero joins the counts that are not zero, as in "7 passed, 3 failed".
-func nonZero(counts ...tally) string {
-	var list []string
-	for _, c := range counts {
-		if c.n > 0 {
-			list = append(list, format.Number(c.n)+" "+c.label)
+// addOverview adds what the clients went through, and what the result does and does not cover.
+func (s *printout) addOverview() {
+	c := s.c
+	if c.Runs.Done < c.Planned() {
+		s.Block(reports.Always, c.describeFinished()+"\n")
+	}
+	caveat := reports.Always
+	if c.Status == reports.Failed { // the cause matters more
+		caveat = reports.Useful
+	}
+	var ran, untested, warnings, assumes []string
+	var measured []figures.Figures
+	for _, scenario := range c.Scenarios {
+		ran = append(ran, scenario.describeRuns())
+		untested = append(untested, scenario.untested(len(c.Scenarios) > 1)...)
+		warnings = append(warnings, scenario.Warnings.Lines()...)
+		assumes = append(assumes, scenario.Assumes...)
+		if f := scenario.ShownFigures(); f != nil {
+			measured = append(measured, *f)
+			warnings = append(warnings, f.Load.Warning())
 		}
 	}
-	return strings.Join(list, ", ")
+	s.List(reports.Wanted, "ran", 1, ran)
+	if sum := figures.Sum(measured); sum != nil {
+		s.Prose(reports.Wanted, "messages", sum.DescribeMessages())
+	}
+	s.Prose(reports.Wanted, "tested", c.describeTested())
+	s.Names(reports.Always, "not tested", untested)
+	warnings = slices.DeleteFunc(append(c.warningsAboutRuns(), warnings...), func(text string) bool { return text == "" })
+	s.List(caveat, "warning", 2, warnings)
+	s.Prose(caveat, "assumes", strings.Join(slices.Compact(slices.Sorted(slices.Values(assumes))), "; "))
 }
 
-// Text lists the outcomes that occurred, as in "7 passed, 3 failed".
-func (o Outcomes) Text() string {
-	if o.Done == 0 {
-		return "no runs finished"
+// warningsAboutRuns returns the sentences about faults without effect, and about runs that were cut off, reused or not repeatable.
+func (c Campaign) warningsAboutRuns() []string {
+	list := []string{c.AttemptsNote(), c.ReuseNote()}
+	if d := c.Determinism; d.Diverged > 0 {
+		list = append(list, fmt.Sprintf("Pestle repeated %s, %s with a different result.", format.Counted(d.Repeated, "run"), format.Number(d.Diverged)))
 	}
-	return nonZero(tally{o.Passed, "passed"}, tally{o.Failed, "failed"}, tally{o.Inconclusive, "inconclusive"}, tally{o.HarnessError, "with a harness error"})
+	if c.Runs.Failed == 0 { // a failure ends its plan early
+		list = append(list, strings.TrimPrefix(c.FaultWarning(), "Warning: "))
+	}
+	return slices.DeleteFunc(list, func(text string) bool { return text == "" })
 }
 
-// Applicable reports whether the property applied to at least one run.
-func (p Property) Applicable() bool { return p.Passed+p.Failed+p.Inconclusive > 0 }
-
-// table prints one scenario's results, one row per property. Unless verbose is set, it
-// prints only the properties that were violated, or are required and applicable.
-func table(b *strings.Builder, s Scenario, verbose bool) {
-	fmt.Fprintf(b, "\n%s in %s: %s\n", format.Printable(s.Name), s.World, s.Runs.Text())
-	if s.Runs.Done > 0 {
-		printFigures(b, s)
-		printSubject(b, s.Subject)
-		printHazards(b, s.Hazards)
+// describeRuns says what a scenario ran on, and with which outcomes.
+func (s Scenario) describeRuns() string {
+	text := s.Name + " " + reports.DescribeWorld(s.World)
+	if s.Subject != nil {
+		text += ", on " + s.Subject.String() + shippedImage(s.Subject)
 	}
-	for _, clients := range s.Assumes {
-		fmt.Fprintf(b, "  %s\n", reports.Wrap("assumes: "+format.Printable(clients), 4))
-	}
-	for _, line := range s.Warnings.Lines() {
-		fmt.Fprintf(b, "  %s\n", reports.Wrap("warning: "+format.Printable(line), 4))
-	}
-	var rows []Property
-	width := 0
-	for _, p := range s.Properties {
-		if verbose && s.Runs.withVerdict() > 0 || p.Failed > 0 || p.Required && p.Applicable() {
-			rows, width = append(rows, p), max(width, len(p.Slug))
-		}
-	}
-	for _, p := range rows {
-		fmt.Fprintf(b, "  %-*s  %s", width, p.Slug,
-			nonZero(tally{p.Passed, "passed"}, tally{p.Failed, "failed"}, tally{p.Inconclusive, "inconclusive"}, tally{p.NotApplicable, "not applicable"}))
-		if !p.Required && p.Failed == 0 {
-			b.WriteString(" (not required)")
-		}
-		b.WriteByte('\n')
-	}
-	s.ModelChecks.print(b)
-	s.Files.print(b)
+	return text + ": " + s.Runs.Text()
 }
 
-func finding(b *strings.Builder, dir string, number int, f Finding) {
-	if number > SummaryLines {
-		if number == SummaryLines+1 {
-			b.WriteString("\nthe remaining findings are in campaign.json\n")
-		}
-		return
+// describeTested counts the faults that took effect, and the hazards if the campaign has one scenario.
+func (c Campaign) describeTested() string {
+	if c.Runs.withVerdict() == 0 {
+		return ""
 	}
-	fmt.Fprintf(b, "\nfinding %d  %s: %s (fingerprint %s)\n  rate      %s\n", number, f.Property, format.Printable(f.describeCause()), format.Printable(f.Fingerprint), f.Rate)
-	if f.Bug != "" {
-		fmt.Fprintf(b, "  known     %s\n", format.Printable("This is the known bug "+f.Known().String()))
+	var hazards reports.Hazards
+	if len(c.Scenarios) == 1 {
+		hazards = c.Scenarios[0].Hazards
 	}
-	if f.IsSecondary() {
-		fmt.Fprintf(b, "  seen      only in runs that also have an earlier finding, such as\n            %s\n", format.Printable(f.First.Command))
-		return
-	}
-	if number > 1 { // the conclusion explains the first
-		if headline := f.Headline(); headline != "" {
-			printLabelled(b, "  %-10s", [][2]string{{"cause", headline}})
-		}
-		printLabelled(b, "  %-10s", f.First.Explanation.Lines())
-	}
-	if f.Bug != "" {
-		fmt.Fprintf(b, "  avoid     To test past it, add %s, or --set avoid=all for every known bug.\n", format.Printable(f.Known().Switch()))
-	}
-	for _, need := range f.Needs {
-		fmt.Fprintf(b, "  seen      %s\n", format.Printable(need.String()))
-	}
-	example(b, dir, "first", f.First)
-	label := "calls"
-	for _, operation := range f.Operations {
-		fmt.Fprintf(b, "  %-8s  %s\n", label, format.Printable(operation))
-		label = ""
-	}
-	if f.Shortest.Seed != f.First.Seed || f.Shortest.Scenario != f.First.Scenario {
-		example(b, dir, "shortest", f.Shortest)
-	}
-	switch s := f.Story; {
-	case s == nil:
-	case s.Error != "":
-		fmt.Fprintf(b, "  not shrunk: %s\n", format.Printable(s.Error))
-	default:
-		if s.Simulation != nil {
-			fmt.Fprintf(b, "  exact     %s\n", format.Printable(s.Simulation.Sentence))
-		}
-		fmt.Fprintf(b, "  shrunk    to %s and %s (from %s and %s)\n            %s\n",
-			format.Counted(int64(s.Faults), "fault"), format.Counted(int64(s.Messages), "message"), format.Number(int64(s.WasFaults)), format.Number(int64(s.WasMessages)), format.Printable(s.Command))
-	}
+	return reports.DescribeTested(hazards, &c.FaultSummary)
 }
 
-// example prints one run of a finding. Its directory is stored relative to dir, the
-// campaign's directory, and printed relative to the working directory.
-func example(b *strings.Builder, dir, which string, e Example) {
-	words, log := reports.SplitDetail(e.Detail)
-	fmt.Fprintf(b, "  %-8s  %s\n", which, format.Printable(words))
-	if len(log) > 0 { // the run's report has the earlier lines
-		printLabelled(b, "  %-10s", [][2]string{{"", "> " + log[len(log)-1]}})
+// untested names the hazards and all else that a scenario's runs did not test. It can name the scenario too.
+func (s Scenario) untested(namesScenario bool) (names []string) {
+	if s.Runs.Done == 0 {
+		return nil
 	}
-	fmt.Fprintf(b, "            %s\n", format.Printable(e.Command))
-	if e.Dir != "" {
-		fmt.Fprintf(b, "            %s\n", format.Path(filepath.Join(dir, e.Dir)))
+	for _, h := range s.Hazards.Untested() {
+		names = append(names, h.Name)
 	}
+	if s.Subject != nil {
+		names = gap.AddNames(names, s.Subject.Gaps)
+	}
+	if namesScenario && len(names) > 0 {
+		names[0] = "in " + s.Name + ": " + names[0]
+	}
+	return names
 }
 
-// printLabelled prints each text after its label, which layout formats, and wraps it.
-func printLabelled(b *strings.Builder, layout string, lines [][2]string) {
-	for _, line := range lines {
-		label := fmt.Sprintf(layout, line[0])
-		fmt.Fprintf(b, "%s%s\n", label, reports.Wrap(format.Printable(line[1]), len(label)))
+// addCommands adds the report's path and the next step.
+func (s *printout) addCommands() {
+	c, next := s.c, ""
+	switch {
+	case len(c.Findings) > 0:
+		next = c.Next(s.dir, c.Findings[0])
+		s.Prose(reports.IfRoom, "hint", reports.CaveatOf(next))
+	case c.Resumable():
+	case len(c.HarnessErrors) > 0:
+		next = c.HarnessErrors[0].Command
+	case len(c.Inconclusive) > 0:
+		next = c.Inconclusive[0].Command
+	case c.Shard == nil:
+		next = "pestle gate " + format.QuotedPath(s.dir)
 	}
-}
-
-func reasons(b *strings.Builder, title string, list []Reason) {
-	if len(list) == 0 {
-		return
+	s.Verbatim(reports.Always, "report", format.Path(filepath.Join(s.dir, reports.ReportName)))
+	if c.Shard != nil {
+		s.Prose(reports.Always, "shard", fmt.Sprintf("%s, %s; combine all shards with pestle merge", c.Shard, c.Range()))
 	}
-	fmt.Fprintf(b, "\n%s\n", title)
-	for i, r := range list {
-		if i == SummaryLines {
-			fmt.Fprintf(b, "  … and %s\n", format.Counted(int64(len(list)-i), "more reason"))
-			return
-		}
-		fmt.Fprintf(b, "  %-8s  %s\n            %s\n", format.Counted(r.Runs, "run"), format.Printable(r.Example), format.Printable(r.Command))
+	if len(c.Findings) > 0 && c.Findings[0].First.Command != next {
+		s.Verbatim(reports.Wanted, "reproduce", c.Findings[0].First.Command)
 	}
-}
-
-// coverage prints how much of the broker's code the runs reached, and what they did not exercise.
-func coverage(b *strings.Builder, c Campaign) {
-	if n := len(c.Cover.Points); n > 0 {
-		fmt.Fprintf(b, "coverage   %d of %d instrumented points in the broker's code were reached\n", c.Cover.Reached, n)
-		if all := len(c.Cover.Guards); all > 0 {
-			fmt.Fprintf(b, "           %d of %d guards and lowered thresholds decided something\n", all-len(c.NotExercised.Guards), all)
-		}
+	if c.Resumable() {
+		s.Verbatim(reports.Always, "resume", c.Command)
 	}
-	names(b, "points never reached", c.NotExercised.Points)
-	names(b, "guards and lowered thresholds that never decided anything", c.NotExercised.Guards)
-	names(b, "faults that never took effect", c.NotExercised.FaultKinds)
-	names(b, "claims (\"sometimes\" assertions) never reached", c.NotExercised.Claims)
-	if steps := c.Cover.Curve; len(steps) > 0 {
-		last := steps[len(steps)-1]
-		fmt.Fprintf(b, "states     %s in %s", format.Counted(last.States, "distinct coverage state"), format.Counted(last.Runs, "run"))
-		if len(steps) > 1 {
-			before := steps[len(steps)-2]
-			fmt.Fprintf(b, " (%s in the first %s)", format.Number(before.States), format.Counted(before.Runs, "run"))
-		}
-		b.WriteByte('\n')
-	}
-	if len(c.Recoveries) > 0 {
-		r := c.Recoveries[0]
-		fmt.Fprintf(b, "recovery   the slowest took %s, after the fault %s: %s\n", format.Span(r.Took), r.Kind, format.Printable(r.Command))
-	}
-}
-
-// determinism prints how the runs that were repeated compared.
-func determinism(b *strings.Builder, d Determinism) {
-	if d.Repeated > 0 {
-		outcome := "with identical results"
-		if d.Diverged > 0 {
-			outcome = format.Number(d.Diverged) + " with a different result"
-		}
-		fmt.Fprintf(b, "repeated   %s to check determinism, %s\n", format.Counted(d.Repeated, "run"), outcome)
-	}
-}
-
-// names prints a line with a label and up to SummaryLines names, unless list is empty.
-func names(b *strings.Builder, label string, list []string) {
-	if len(list) == 0 {
-		return
-	}
-	fmt.Fprintf(b, "gap        %s: %s", label, strings.Join(list[:min(len(list), SummaryLines)], ", "))
-	if more := len(list) - SummaryLines; more > 0 {
-		fmt.Fprintf(b, " and %d more", more)
-	}
-	b.WriteByte('\n')
+	s.Verbatim(reports.Always, "next", next)
 }

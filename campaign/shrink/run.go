@@ -16,7 +16,6 @@ import (
 	"pestle/compose"
 	"pestle/history"
 	"pestle/history/stream"
-	"pestle/internal/format"
 	"pestle/internal/platform"
 	"pestle/internal/worlds"
 	"pestle/reports"
@@ -336,9 +335,6 @@ func (o RunOptions) updateReports(done *Shrunk, want Fingerprint) error {
 		Worth: done.Worth, Unproven: !done.Minimal, Episodes: describeEpisodes(done.Plan),
 	}
 	done.Report.Told, done.Report.Timeline = story.What+" "+s.Takes(), story.Timeline()
-	if len(story.IDs) > 0 && done.TraceHash != "" {
-		s.Command += " --message " + format.Quoted(story.IDs[0])
-	}
 	if err := campaign.Retell(o.Out, s); err != nil {
 		return err
 	}

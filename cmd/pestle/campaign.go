@@ -58,7 +58,7 @@ type campaignFlags struct {
 	sweeps bool
 }
 
-const verboseCampaignUsage = "also print the properties that are not required or not applicable, and the coverage gaps"
+const verboseCampaignUsage = "also print every scenario, property and finding, and the coverage"
 
 func campaignCommand() *cobra.Command {
 	var f campaignFlags
@@ -194,7 +194,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 	if f.sweeps {
 		header = fmt.Sprintf("%s: learning the file operations, and trying a fault at each, writing to %s", strings.Join(args, " "), f.out)
 	}
-	printHeader := sync.OnceFunc(func() { show.line("%s", header) })
+	printHeader := sync.OnceFunc(func() { show.Line("%s", header) })
 	if f.parts != nil {
 		printHeader()
 	}
@@ -209,29 +209,29 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 		},
 		Status: func(text string) {
 			printHeader()
-			show.line("%s", text)
+			show.Line("%s", text)
 		},
 		Starting: func(o fleet.Outlook) {
 			printHeader()
 			for _, note := range o.Notes {
-				show.line("note: %s", reports.Wrap(note, len("note: ")))
+				show.Line("note: %s", reports.Wrap(note, len("note: ")))
 			}
 			if f.sweeps {
 				return
 			}
 			if o.Adapts {
-				show.line("%s, or less if several runs fit on this machine", expectedDuration(o.Runs, o.Duration, f.budget))
+				show.Line("%s, or less if several runs fit on this machine", expectedDuration(o.Runs, o.Duration, f.budget))
 			} else if o.Duration > 0 {
-				show.line("%s", expectedDuration(o.Runs, o.Duration, f.budget))
+				show.Line("%s", expectedDuration(o.Runs, o.Duration, f.budget))
 			} else {
 				unmeasured = o.Runs
 			}
 		},
-		Learned: func(o fleet.SweepOutlook) { show.line("%s", expectedSweep(o)) },
+		Learned: func(o fleet.SweepOutlook) { show.Line("%s", expectedSweep(o)) },
 		Progress: func(p fleet.Progress) {
 			// The speed of a simulation depends on the machine, so the first runs measure it.
 			if unmeasured > p.Now && p.Now >= 2*int64(workers) {
-				show.line("%s", expectedDuration(unmeasured, p.PerRun*time.Duration(unmeasured), f.budget))
+				show.Line("%s", expectedDuration(unmeasured, p.PerRun*time.Duration(unmeasured), f.budget))
 				unmeasured = 0
 			}
 			show.campaign(p)
@@ -240,7 +240,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 			if v.Bug != "" {
 				v.Cause += " (known bug " + v.Bug + "; --set avoid=all leaves out the known triggers that the scenario lists)"
 			}
-			show.line("fail: %s: %s\n      %s", v.Property, v.Cause, command)
+			show.Line("fail: %s: %s\n      %s", v.Property, v.Cause, command)
 		},
 	})
 	show.Done()
@@ -251,7 +251,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 		return c, harness(err)
 	}
 	if err := addToHistory(f.out); err != nil {
-		show.line("warning: could not add this campaign to history.db (pestle history will retry): %v", err)
+		show.Line("warning: could not add this campaign to history.db (pestle history will retry): %v", err)
 	}
 	return c, nil
 }
@@ -372,10 +372,16 @@ func (f campaignFlags) resumeCommand(args []string) string {
 	if f.subject != "" {
 		line += " --subject " + format.Quoted(string(f.subject))
 	}
-	if f.sweeps && f.parallel > 0 { // the trials of a system file would otherwise run one at a time
+	if f.parallel > 0 {
 		line += fmt.Sprintf(" --parallel %d", f.parallel)
 	}
-	return line + " --out " + format.Quoted(f.out)
+	if f.budget > 0 {
+		line += " --budget " + f.budget.String()
+	}
+	if f.out != "" {
+		line += " --out " + format.Quoted(f.out)
+	}
+	return line
 }
 
 // printCampaign prints the campaign's summary and, with --json, campaign.json. It returns

@@ -76,9 +76,9 @@ func TestShardsCoverAllSeeds(t *testing.T) {
 
 func TestCampaignProgressAndDuration(t *testing.T) {
 	for got, want := range map[string]string{
-		campaignProgress(fleet.Progress{Total: 5}):                                                                                               "0/5 runs  0 failed, 0 findings",
-		campaignProgress(fleet.Progress{Done: 4, Total: 5, PerRun: 43 * time.Second, Left: 30 * time.Second}):                                    "4/5 runs  43.0 s per run, 30s left  0 failed, 0 findings",
-		campaignProgress(fleet.Progress{Done: 4, Total: 9, PerRun: time.Second / 5, Left: time.Second, Failed: 3, Fingerprints: 4, Findings: 2}): "4/9 runs  5.0/s, 1s left  3 failed, 2 findings",
+		campaignProgress(fleet.Progress{Total: 5}):                                                                                               "0/5 runs  0 failed, 0 inconclusive, 0 findings",
+		campaignProgress(fleet.Progress{Done: 4, Total: 5, PerRun: 43 * time.Second, Left: 30 * time.Second}):                                    "4/5 runs  43.0 s per run, 30s left  0 failed, 0 inconclusive, 0 findings",
+		campaignProgress(fleet.Progress{Done: 4, Total: 9, PerRun: time.Second / 5, Left: time.Second, Failed: 3, Fingerprints: 4, Findings: 2}): "4/9 runs  5.0/s, 1s left  3 failed, 0 inconclusive, 2 findings",
 		expectedDuration(3, 100*time.Second, time.Hour):                                                                                          "expected duration: about 100 s for 3 runs",
 		expectedDuration(200, 5*time.Hour, 45*time.Minute):                                                                                       "expected duration: about 5 h 0 min for 200 runs; --budget 45 min ends the campaign after about 30 runs",
 	} {

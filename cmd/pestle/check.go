@@ -73,7 +73,7 @@ func checkPath(cmd *cobra.Command, path string, f outputFlags) error {
 			fmt.Fprintf(summaryOut(cmd, f.json), "warning    %s\n", format.Printable(warning))
 		}
 	} else {
-		o := f.summaryOptions(cmd, 0)
+		o := f.summaryOptions(cmd)
 		o.Warnings = found.Warnings
 		switch {
 		case found.Dir == "" && !f.verbose:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pestle/campaign/fleet"
+	"pestle/campaign/gate"
 	"pestle/campaign/shrink"
 	"pestle/internal/cli"
 	"pestle/internal/format"
@@ -23,15 +24,15 @@ type display struct {
 	phase string
 	acks  int64 // ack count at the last update, used to compute the rate
 
-	brief    bool // leave as few lines as possible, so that a passing run fits on one screen
-	lines    int  // number of permanent lines printed
-	statuses int  // number of those lines that announced a slow step
-	reported int  // the age of this run, in units of briefDelay, when a brief display last printed its progress
+	brief    bool          // leave as few lines as possible, so that a passing run fits on one screen
+	statuses int           // number of lines that announced a slow step
+	reported time.Duration // the age of this run when a brief display last printed its progress
 
-	dir   string   // the directory of the run, as the user would type it; "" if the run is not kept
-	found []string // the fingerprints of the findings that have been printed; in a campaign, their lines
-	waits waitLog
-	busy  bool // the note about a busy machine has been printed
+	dir      string   // the directory of the run, as the user would type it; "" if the run is not kept
+	found    []string // the fingerprints of the findings that have been printed; in a campaign, their lines
+	waits    waitLog
+	hopeless bool // the note that the gate cannot turn green has been printed
+	busy     bool // the note about a busy machine has been printed
 
 	listed time.Duration // the age of the campaign when a terminal last got the lines of its runs
 }
@@ -44,8 +45,9 @@ func newDisplay(out io.Writer) *display {
 const (
 	maxStatusLines = 3 // lines about slow steps and progress, if the output is not a terminal
 	maxNoteLines   = 6
-	// In a log file, a run without --verbose reports its progress once in each briefDelay. The output
-	// of a typical run therefore stays short.
+	// In a log file, a run without --verbose reports its progress after firstDelay, and then once in each
+	// briefDelay. The output of a typical run therefore stays short.
+	firstDelay = 10 * time.Second
 	briefDelay = time.Minute
 )
 
@@ -60,23 +62,17 @@ func newRunDisplay(out io.Writer, verbose bool) *display {
 	return d
 }
 
-// line prints a permanent line below the current progress line.
-func (d *display) line(format string, args ...any) {
-	d.Line(format, args...)
-	d.lines++
-}
-
 // status announces a slow step. A brief display shows it only until the next update on a
 // terminal, and prints at most maxStatusLines of them on other outputs. A note always stays.
 func (d *display) status(text string) {
 	switch {
 	case strings.HasPrefix(text, "note: "):
-		d.line("%s", text)
+		d.Line("%s", text)
 	case d.brief && d.Terminal:
 		d.Redraw(text)
 	case !d.brief || d.statuses < maxStatusLines:
 		d.statuses++
-		d.line("%s", text)
+		d.Line("%s", text)
 	}
 }
 
@@ -88,12 +84,11 @@ func (d *display) notes(text string) {
 		lines = append(lines[:maxNoteLines-1], fmt.Sprintf("note: %d more lines are hidden; --verbose shows them", omitted))
 	}
 	for _, line := range lines {
-		d.line("%s", strings.TrimSuffix(line, "\n"))
+		d.Line("%s", strings.TrimSuffix(line, "\n"))
 	}
 }
 
-// findings prints those up to latest that are new, each after a label and followed by a remark. The summary
-// is not shortened to make room for them.
+// findings prints those up to latest that are new, each after a label and followed by a remark.
 func (d *display) findings(latest *driver.Finding, label, remark string) {
 	if latest == nil || d.dir == "" || slices.Contains(d.found, latest.Fingerprint) {
 		return
@@ -121,17 +116,21 @@ func (d *display) progress(p driver.Progress) {
 	d.findings(p.Suspected, "suspected", " This may still clear in the replay. The fault does not count as passed.")
 	if p.Busy != "" && !d.busy {
 		d.busy = true
-		d.line("note: the machine is busy: %s", p.Busy)
+		d.Line("note: the machine is busy: %s", p.Busy)
 	}
 	if d.waits.isNews(p.Wait) {
 		d.Line("waiting    %s", describeWait(p.Wait))
 	}
 	if d.brief && !d.Terminal {
-		if p.Elapsed < briefDelay { // a new run of the same command starts over
+		due := d.reported.Truncate(briefDelay) + briefDelay
+		if d.reported == 0 {
+			due = firstDelay
+		}
+		if p.Elapsed < d.reported { // a new run of the same command starts over
 			d.reported = 0
-		} else if intervals := int(p.Elapsed / briefDelay); intervals > d.reported {
-			d.reported = intervals
-			d.Line("%s", briefProgress(p)) // the summary is not shortened to make room for it
+		} else if p.Elapsed >= due {
+			d.reported = p.Elapsed
+			d.Line("%s", briefProgress(p))
 		}
 		return
 	}
@@ -203,6 +202,10 @@ func (d *display) campaign(p fleet.Progress) {
 		}
 	}
 	p = p.WithoutViolations()
+	if p.Done < p.Total && !d.hopeless && gate.RulesOutGreen(p.Total, p.Failed, p.Inconclusive-p.Overloaded) {
+		d.hopeless = true
+		d.Line("note: %s, so the default gate can no longer turn green", describeSetbacks(p))
+	}
 	now, interval := time.Now(), d.Interval()
 	if !d.Terminal {
 		interval = campaignInterval
@@ -248,7 +251,19 @@ func campaignProgress(p fleet.Progress) string {
 		pace = append(pace, fmt.Sprint(p.Left.Round(time.Second), " left"))
 	}
 	runs := strings.TrimSpace(fmt.Sprintf("%d/%d runs  %s", p.Done, p.Total, strings.Join(pace, ", ")))
-	return fmt.Sprintf("%s  %d failed, %s", runs, p.Failed, format.Counted(int64(p.Findings), "finding"))
+	text := fmt.Sprintf("%s  %d failed, %d inconclusive", runs, p.Failed, p.Inconclusive)
+	if p.Errors > 0 {
+		text += fmt.Sprintf(", %d with a harness error", p.Errors)
+	}
+	return text + ", " + format.Counted(int64(p.Findings), "finding")
+}
+
+// describeSetbacks counts a campaign's failed runs, or else its inconclusive ones.
+func describeSetbacks(p fleet.Progress) string {
+	if p.Failed > 0 {
+		return fmt.Sprintf("%d of %s failed", p.Failed, format.Counted(p.Total, "run"))
+	}
+	return fmt.Sprintf("%d of %s ended inconclusive", p.Inconclusive, format.Counted(p.Total, "run"))
 }
 
 // expectedSweep returns a line that says how long a whole sweep takes, and the part that will run.
@@ -285,12 +300,12 @@ func roughly(d time.Duration) string {
 // searchEstimate says how long shrinking will take with real processes.
 func (d *display) searchEstimate(e shrink.Estimate) {
 	if e.Within > 0 {
-		d.line("searching in the %s world for at most %s; --within changes that limit", e.World, roughly(e.Within))
+		d.Line("searching in the %s world for at most %s; --within changes that limit", e.World, roughly(e.Within))
 	} else {
-		d.line("expected duration: up to about %s for %d runs of %s in the %s world; smaller plans run faster",
+		d.Line("expected duration: up to about %s for %d runs of %s in the %s world; smaller plans run faster",
 			roughly(e.OneRun*time.Duration(e.Runs)), e.Runs, roughly(e.OneRun), e.World)
 	}
-	d.line("Ctrl-C ends the search, and saves its best result so far")
+	d.Line("Ctrl-C ends the search, and saves its best result so far")
 }
 
 // search shows the progress of shrinking a failing run. Updates are rate-limited.

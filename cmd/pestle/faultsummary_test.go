@@ -38,8 +38,9 @@ func TestAPassSaysThatMostFaultsWereMissed(t *testing.T) {
 	for name, out := range map[string]string{
 		"run": runShort(t), "check": outputOf(t, exitPass, "check", "run"), "replay": outputOf(t, exitPass, "replay", "run"),
 	} {
-		wantAll(t, name, out, headline, "(kill 2/7)", "5 missed (trigger-not-reached)", "snapshot-sent")
+		wantAll(t, name, out, headline)
 	}
+	wantAll(t, "check --verbose", outputOf(t, exitPass, "check", "run", "--verbose"), "(kill 2/7)", "5 missed (trigger-not-reached)", "snapshot-sent")
 	wantAll(t, "the page", fileText(t, "run/report.html"), headline, `class="warning"`)
 
 	verdict, err := stored.ReadVerdict("run")
@@ -58,7 +59,7 @@ func TestAPassSaysThatMostFaultsWereMissed(t *testing.T) {
 	if err := os.Remove("run/faults.ndjson"); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, "check without a journal", outputOf(t, exitPass, "check", "run"), headline, "5 missed (unknown)")
+	wantAll(t, "check without a journal", outputOf(t, exitPass, "check", "run", "--verbose"), headline, "5 missed (unknown)")
 }
 
 func TestAFailureOfAnotherSystemIsNotSearchedInSimulation(t *testing.T) {

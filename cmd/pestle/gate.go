@@ -32,8 +32,8 @@ func gateCommand() *cobra.Command {
 
 Without --policy, it requires the runs' properties in four conclusive runs, which
 together test every hazard that applies (see docs/reference/checks.md). At most a
-quarter of the runs may be inconclusive, apart from those on a busy machine. It prints
-that policy, so that you can start your own from it. A policy can also set minimum
+quarter of the runs may be inconclusive, apart from those on a busy machine. Its reports
+have that policy, so that you can start your own from it. A policy can also set minimum
 numbers of runs, messages and faults, time limits, controls (unsafe configurations
 that must fail), and allow known findings for a time.
 

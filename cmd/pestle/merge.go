@@ -101,10 +101,10 @@ func (f campaignFlags) merge(cmd *cobra.Command, parts *fleet.Parts) (result.Cam
 func warnIncomplete(show *display, parts *fleet.Parts) {
 	for _, p := range parts.List {
 		if p.Runs.Done < p.Planned() {
-			show.line("%s is incomplete, with %d of %s; resume it with: %s", format.Printable(p.Dir), p.Runs.Done, format.Counted(p.Planned(), "run"), format.Printable(p.Command))
+			show.Line("%s is incomplete, with %d of %s; resume it with: %s", format.Printable(p.Dir), p.Runs.Done, format.Counted(p.Planned(), "run"), format.Printable(p.Command))
 		}
 	}
 	if !slices.ContainsFunc(parts.List, func(p fleet.Part) bool { return p.Shard != nil }) {
-		show.line("warning: these campaigns do not record the full range of seeds, so a missing first or last shard cannot be detected; they cover %s", parts.Range)
+		show.Line("warning: these campaigns do not record the full range of seeds, so a missing first or last shard cannot be detected; they cover %s", parts.Range)
 	}
 }

@@ -122,7 +122,7 @@ func (f campaignFlags) runControls(cmd *cobra.Command, controls []gate.Control, 
 		if err != nil {
 			return nil, err
 		}
-		newDisplay(cmd.ErrOrStderr()).line("running a control (an unsafe configuration), which is expected to violate %s", k.Property)
+		newDisplay(cmd.ErrOrStderr()).Line("running a control (an unsafe configuration), which is expected to violate %s", k.Property)
 		if _, err := control.execute(cmd, files[i:i+1], found); err != nil {
 			return nil, err
 		}
@@ -144,7 +144,7 @@ func (f campaignFlags) awaitShards(cmd *cobra.Command, sources []fleet.Source) (
 	}
 	show := newDisplay(cmd.ErrOrStderr())
 	parts, err := fleet.Await(cmd.Context(), expected, f.kubernetes.wait, func(pending int) {
-		show.line("waiting for %d of %s", pending, format.Counted(int64(count), "shard"))
+		show.Line("waiting for %d of %s", pending, format.Counted(int64(count), "shard"))
 	})
 	if errors.Is(err, fleet.ErrStalled) {
 		return nil, &exitError{Code: exitInconclusive, Err: fmt.Errorf("%w; check the pods of the shards' Job and their logs", err)}

@@ -220,11 +220,10 @@ func replay(cmd *cobra.Command, run string, f replayFlags) error {
 		if err != nil {
 			return err
 		}
-		options := f.summaryOptions(cmd, show.lines)
+		options := f.summaryOptions(cmd)
 		if line := notReproduced(recorded, result); line != "" {
 			lines := append([]string{line}, f.adviceOnOmittedEpisodes(run, episodes)...)
 			fmt.Fprintln(summaryOut(cmd, f.json), strings.Join(lines, "\n"))
-			options = f.summaryOptions(cmd, show.lines+len(lines))
 			options.Hint = "The failure may be fixed, or may need other timing. A campaign of the scenario shows whether it still occurs."
 			if moved {
 				options.Hint = "The failure may need other timing in this world. Add --times 20 to try more runs."

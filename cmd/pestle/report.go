@@ -47,7 +47,7 @@ damaged or cannot be written, 64 usage error.`,
 			if err := rewritePage(saved); err != nil {
 				return harness(err)
 			}
-			o := f.summaryOptions(cmd, 0)
+			o := f.summaryOptions(cmd)
 			o.Warnings = saved.Warnings
 			return printResult(cmd, saved.Result, f.json, o)
 		},

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/campaign"
+	"pestle/campaign/gate"
 	"pestle/campaign/shrink"
 	"pestle/internal/format"
 	"pestle/internal/platform"
@@ -47,9 +48,8 @@ func runCommand() *cobra.Command {
 workload, injects the faults and checks the recorded history. It writes the
 results, including report.html, into a run directory.
 
-The summary shows the verdict, how many of the planned faults took effect, and
-each required property. If the run does not pass, the summary ends with the cause
-and the command to run next. Use --verbose to see every property and counter.
+The summary says what happened, why, what was not tested, and what to run next.
+--verbose adds the faults, every property and counter, and the brokers' logs.
 
 If the run fails and the simulator supports its plan, Pestle searches in
 simulation for the smallest run that fails for the same reason, and shows its
@@ -137,8 +137,11 @@ func runSeeds(cmd *cobra.Command, name string, f runFlags) error {
 			shrinkFailure(cmd.Context(), show, plan, &result, f.shrink)
 			f.shrink = 0
 		}
-		o := f.summaryOptions(cmd, show.lines)
+		o := f.summaryOptions(cmd)
 		o.Hint = coverageHint(plan, world)
+		if result.Outcome == reports.Passed && first == last {
+			o.Next = campaignAfterPass(name, plan, f)
+		}
 		if err := printResult(cmd, result, f.json, o); err != nil {
 			return err
 		}
@@ -214,6 +217,15 @@ func reproduce(scenario string, seed uint64, f runFlags) string {
 	return line
 }
 
+// campaignAfterPass returns the command that gathers the evidence for a gate.
+func campaignAfterPass(scenario string, plan scenarios.Plan, f runFlags) string {
+	c := campaignFlags{from: 1, seeds: gate.DefaultSeeds, world: f.world, set: f.set, subject: f.subject}
+	if plan.Files != nil {
+		c.sweeps, c.seeds = true, allTrials
+	}
+	return c.resumeCommand([]string{scenario})
+}
+
 // newRunDir returns the directory of a run for which the user has named none.
 func newRunDir(plan scenarios.Plan) string {
 	return filepath.Join("runs", fmt.Sprintf("%s-%d-%s", plan.Scenario, plan.Seed, time.Now().UTC().Format("20060102-150405.000")))
@@ -231,11 +243,7 @@ func executePlan(ctx context.Context, show *display, plan scenarios.Plan, o camp
 	if o.Dir, err = filepath.Abs(dir); err != nil {
 		return campaign.Result{}, harness(fmt.Errorf("resolve %s: %w", dir, err))
 	}
-	// Announce the run, except for a simulation whose output goes to a log: it ends too
-	// soon for that to be useful.
-	if !worlds.IsSimulated(o.World) || show.Terminal || !show.brief {
-		show.status(fmt.Sprintf("running %s, seed %d, in the %s world", plan.Title(), plan.Seed, o.World))
-	}
+	show.status(fmt.Sprintf("running %s, seed %d, %s", plan.Title(), plan.Seed, reports.DescribeWorld(o.World)))
 	show.dir = dir
 	o.Progress, o.Line = show.progress, show.status
 	if worlds.IsSimulated(o.World) {
@@ -251,7 +259,7 @@ func executePlan(ctx context.Context, show *display, plan scenarios.Plan, o camp
 		return result, harness(err)
 	}
 	if len(show.found) > 0 && result.Outcome != reports.Failed {
-		show.line("note: the rest of the run did not confirm what was found above")
+		show.Line("note: the rest of the run did not confirm what was found above")
 	}
 	result.Dir = dir // print the path as the user gave it, not the absolute path
 	return result, nil
@@ -269,7 +277,7 @@ func shrinkFailure(ctx context.Context, show *display, plan scenarios.Plan, resu
 		return
 	}
 	if canSimulate {
-		show.line("the run failed; looking for a smaller one in the simulator (up to %s of CPU time; Ctrl-C ends the search)", cpu)
+		show.Line("the run failed; looking for a smaller one in the simulator (up to %s of CPU time; Ctrl-C ends the search)", cpu)
 	}
 	small, err := shrink.Run(ctx, shrink.RunOptions{
 		Run: result.Dir, Out: filepath.Join(result.Dir, smallestName), World: campaign.WorldSim, CPU: cpu, Progress: show.search,
@@ -280,9 +288,9 @@ func shrinkFailure(ctx context.Context, show *display, plan scenarios.Plan, resu
 	case errors.As(err, &missed):
 		result.Run.Simulation = &missed.Simulation
 	case errors.Is(err, shrink.ErrNoFailure):
-		show.line("this plan does not fail in simulation: the cause is rare or is not simulated")
+		show.Line("this plan does not fail in simulation: the cause is rare or is not simulated")
 	case err != nil:
-		show.line("no smaller run was found: %v", err)
+		show.Line("no smaller run was found: %v", err)
 	default:
 		result.Run.Smallest = &small.Smallest
 		result.Run.Simulation = small.Report.Simulation

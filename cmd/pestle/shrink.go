@@ -103,7 +103,7 @@ func shrinkRun(cmd *cobra.Command, run string, f shrinkFlags) error {
 	show := newDisplay(cmd.ErrOrStderr())
 	small, err := shrink.Run(cmd.Context(), shrink.RunOptions{
 		Run: run, Out: f.out, Program: program, CPU: f.cpu, Within: f.within, Progress: show.search,
-		Starting: show.searchEstimate, Note: func(sentence string) { show.line("%s", format.Printable(sentence)) },
+		Starting: show.searchEstimate, Note: func(sentence string) { show.Line("%s", format.Printable(sentence)) },
 		Accept: shrink.Acceptance{Runs: f.times, Hits: f.accept},
 	})
 	show.Done()

@@ -12,10 +12,6 @@ import (
 	"pestle/reports"
 )
 
-// maxPassLines is the most lines that a passing run prints without --verbose, on standard
-// output and standard error together.
-const maxPassLines = 20
-
 // outputFlags holds the flags that select the output of run, check and replay.
 type outputFlags struct {
 	json    bool
@@ -27,14 +23,8 @@ func (f *outputFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "show every property and counter, more violations, and all progress")
 }
 
-// summaryOptions returns the options for a summary that follows the given number of lines.
-func (f outputFlags) summaryOptions(cmd *cobra.Command, printed int) reports.SummaryOptions {
-	if f.json {
-		printed++
-	}
-	return reports.SummaryOptions{
-		Color: cli.IsTerminal(summaryOut(cmd, f.json)), Verbose: f.verbose, MaxLines: max(1, maxPassLines-printed),
-	}
+func (f outputFlags) summaryOptions(cmd *cobra.Command) reports.SummaryOptions {
+	return reports.SummaryOptions{Color: cli.IsTerminal(summaryOut(cmd, f.json)), Verbose: f.verbose}
 }
 
 // printResult prints the run's summary and, if asJSON is set, the verdict as one JSON line.
@@ -71,7 +61,7 @@ func summaryOut(cmd *cobra.Command, asJSON bool) io.Writer {
 type series struct {
 	counts map[reports.Outcome]int
 	worst  reports.Outcome
-	// conclusion holds the cause and the next command of the first run with the worst
+	// conclusion holds the outcome, the cause and the next command of the first run with the worst
 	// outcome. It is printed again at the end, where the user looks for it.
 	conclusion string
 }

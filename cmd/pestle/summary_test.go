@@ -1,18 +1,21 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"pestle/campaign/fleet"
 	"pestle/run/driver"
 )
 
 func TestAPassingRunIsShortUnlessVerbose(t *testing.T) {
 	for name, out := range map[string]string{
-		"run": runShort(t), "check": outputOf(t, exitPass, "check", "run"), "replay": outputOf(t, exitPass, "replay", "run", "--json"),
+		"run": runShort(t), "check": outputOf(t, exitPass, "check", "run"), "replay": outputOf(t, exitPass, "replay", "run"),
 	} {
-		if lines := strings.Count(out, "\n"); lines > maxPassLines || strings.Contains(out, "not applicable") {
+		_, summary, passed := strings.Cut(out, "PASS")
+		if lines := strings.Count(summary, "\n"); !passed || lines > 10 || strings.Contains(out, "not applicable") {
 			t.Errorf("%s prints %d lines:\n%s", name, lines, out)
 		}
 	}
@@ -27,12 +30,32 @@ func TestABriefDisplayLeavesRoomForTheSummary(t *testing.T) {
 		show.status("a slow step")
 		show.progress(driver.Progress{Elapsed: time.Duration(i) * time.Second, Total: time.Hour})
 	}
-	const progressLines = 3 // one for each minute; they do not shorten the summary
-	if lines := strings.Count(out.String(), "\n"); lines != show.lines+progressLines {
-		t.Errorf("it counts %d lines and prints:\n%s", show.lines, &out)
+	const progressLines = 4 // one after ten seconds, and one for each minute
+	if lines := strings.Count(out.String(), "\n"); lines != maxNoteLines+maxStatusLines+progressLines {
+		t.Errorf("it prints %d lines:\n%s", lines, &out)
 	}
-	if show.lines > maxNoteLines+maxStatusLines {
-		t.Errorf("%d lines shorten the summary:\n%s", show.lines, &out)
+}
+
+func TestProgressSaysOnceThatTheGateCannotTurnGreen(t *testing.T) {
+	for _, c := range []struct {
+		progress fleet.Progress
+		notes    int
+	}{
+		{fleet.Progress{Done: 1, Total: 4, Inconclusive: 1}, 1},
+		{fleet.Progress{Done: 1, Total: 4, Inconclusive: 1, Overloaded: 1}, 0},
+		{fleet.Progress{Done: 2, Total: 8, Inconclusive: 2}, 0},
+		{fleet.Progress{Done: 3, Total: 8, Inconclusive: 3}, 1},
+		{fleet.Progress{Done: 1, Total: 100, Failed: 1}, 1},
+		{fleet.Progress{Done: 1, Total: 2}, 0},
+	} {
+		var out strings.Builder
+		show := newDisplay(&out)
+		show.campaign(c.progress)
+		show.campaign(c.progress)
+		counted := strings.Contains(out.String(), fmt.Sprint(c.progress.Inconclusive, " inconclusive"))
+		if strings.Count(out.String(), "can no longer turn green") != c.notes || !counted {
+			t.Errorf("%+v prints:\n%s", c.progress, &out)
+		}
 	}
 }
 
@@ -42,8 +65,8 @@ func TestALongRunKeepsReportingProgress(t *testing.T) {
 	for i := range 11 * 60 {
 		show.progress(driver.Progress{Elapsed: time.Duration(i) * time.Second, Total: time.Hour})
 	}
-	if lines := strings.Count(out.String(), "\n"); lines != 10 {
-		t.Errorf("got %d lines, want one for each minute:\n%s", lines, &out)
+	if lines := strings.Count(out.String(), "\n"); lines != 11 {
+		t.Errorf("got %d lines, want a first one and one for each minute:\n%s", lines, &out)
 	}
 }
 

@@ -133,7 +133,7 @@ func checkSystem(cmd *cobra.Command, file string, o systemcheck.Options, keep, a
 			show.Redraw("… " + name + ": " + about)
 		}
 	}
-	o.End = func(s systemcheck.Step) { show.line("%s", formatCheckStep(s)) }
+	o.End = func(s systemcheck.Step) { show.Line("%s", formatCheckStep(s)) }
 	report, err := systemcheck.Run(cmd.Context(), o)
 
 	result := systemCheckResult{File: file, System: o.Target.Kind, Outcome: "pass", Report: report}
@@ -150,7 +150,7 @@ func checkSystem(cmd *cobra.Command, file string, o systemcheck.Options, keep, a
 	if keep {
 		result.Logs = filepath.Join(o.Dir, "logs")
 	} else if err := os.RemoveAll(o.Dir); err != nil {
-		show.line("note: %v", err)
+		show.Line("note: %v", err)
 	}
 	if asJSON {
 		return errors.Join(exit, json.NewEncoder(cmd.OutOrStdout()).Encode(result))

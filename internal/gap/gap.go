@@ -155,3 +155,13 @@ func Reasons(list []Gap) (reasons []string) {
 	}
 	return reasons
 }
+
+// AddNames appends to a list of names those of the gaps that it does not have yet.
+func AddNames(names []string, gaps []Gap) []string {
+	for _, g := range gaps {
+		if !slices.Contains(names, g.Name) {
+			names = append(names, g.Name)
+		}
+	}
+	return names
+}

@@ -48,6 +48,14 @@ func (l Load) Shortfall() string {
 		describeRate(perSecond(l.Sent, l.Time)), describeRate(perSecond(l.Due, l.Time)), cause)
 }
 
+// Warning returns the shortfall with its remedy, or "" unless the rate was missed.
+func (l Load) Warning() string {
+	if !l.IsMissed() {
+		return ""
+	}
+	return format.UpperFirst(l.Shortfall()) + "; " + l.Remedy() + "."
+}
+
 // Remedy says how to reach a rate that was missed.
 func (l Load) Remedy() string {
 	if l.lackedCPU() {

@@ -58,14 +58,43 @@ func describeRate(rate float64) string {
 	return format.Number(int64(math.Round(rate))) + "/s"
 }
 
+// DescribeMessages counts the messages by what became of them.
+func (f Figures) DescribeMessages() string {
+	lost := format.Number(f.Lost) + " lost"
+	switch {
+	case f.LostMore && f.Lost == 0:
+		lost = "an unknown number lost"
+	case f.LostMore:
+		lost = "at least " + lost
+	}
+	text := fmt.Sprintf("%s acked (%s), %s, %s consumed more than once", format.Number(f.Acked), f.throughput(), lost, format.Number(f.Duplicated))
+	if f.Abandoned > 0 {
+		text += "; the producers gave up on " + format.Number(f.Abandoned) + " others"
+	}
+	return text
+}
+
+// DescribeLongestWait returns a clause about the longest outage, or "" if there was none.
+func (f Figures) DescribeLongestWait() string {
+	o := f.Outage
+	if o == nil {
+		return ""
+	}
+	text := "the longest wait for an ack was " + format.Span(o.Wait)
+	if o.Episode > 0 {
+		text += fmt.Sprint(", in episode ", o.Episode)
+	} else {
+		text += fmt.Sprintf(", after fault %d (%s of %s)", o.Fault, o.Kind, o.Target)
+	}
+	if o.Unended {
+		text += ", and lasted until the run ended"
+	}
+	return text
+}
+
 // Lines returns the figures as lines for a terminal, each with its label as its name.
 func (f Figures) Lines() []Item {
-	messages := fmt.Sprintf("%s acked (%s), %s lost, %s duplicated, %s abandoned",
-		format.Number(f.Acked), f.throughput(), f.DescribeLost(), format.Number(f.Duplicated), format.Number(f.Abandoned))
-	lines := []Item{{messages, "messages"}}
-	if f.Load.IsMissed() {
-		lines = append(lines, Item{f.Load.Shortfall() + "; " + f.Load.Remedy(), "warning"})
-	}
+	lines := []Item{{f.DescribeMessages(), "messages"}}
 	if f.Latency.Messages > 0 {
 		lines = append(lines, Item{f.Latency.String(), "latency"})
 	}
@@ -83,7 +112,7 @@ func (f Figures) DescribeOutage() string {
 	if *f.Recovery == *f.Outage {
 		return f.Outage.String()
 	}
-	return f.Outage.describeWait() + "; at most " + format.Span(f.Recovery.Counted) + " of any wait counts"
+	return f.Outage.describeWait() + "; at most " + format.Span(f.Recovery.Counted) + " of any wait counts toward a policy's recovery"
 }
 
 // String returns the percentiles and the slowest acknowledgement.

@@ -12,17 +12,19 @@ import (
 
 // This file writes a service's sections of the summary for a terminal.
 
-// Layout says how a summary is formatted, and what it leaves out to fit a screen.
+// Layout says how a summary is formatted.
 type Layout struct {
 	Paint func(status, text string) string             // gives a text the colour of a status
 	Wrap  func(text string, column, indent int) string // wraps a text that starts at a column
 
-	OnlyTestedClasses, OnlyFailedSteps, OnlyFailedFaults bool
-	WithoutFailingInputs, WithoutFootnotes, ShortLogs    bool
+	IsBrief bool // show only the steps around a failure, and only the first log
 }
 
-// Sections are a service's parts of a summary. Each is "" or ends with a newline.
-type Sections struct{ Table, FailingInputs, Steps, Logs string }
+// Sections are a service's parts of a summary. Each text is "" or ends with a newline.
+type Sections struct {
+	Table, FailingInputs, Steps, Logs string
+	Untested                          []string // the classes of faults that have no result in the table
+}
 
 // Terminal returns the sections, which are empty without a service of the user's.
 func (r Run) Terminal(layout Layout) Sections {
@@ -30,7 +32,7 @@ func (r Run) Terminal(layout Layout) Sections {
 		return Sections{}
 	}
 	s := terminal{layout, r, r.Page()}
-	return Sections{s.classTable(), s.failingInputs(), s.steps(), s.logs()}
+	return Sections{s.classTable(), s.failingInputs(), s.steps(), s.logs(), untestedClasses(viewClasses(r.Verdict))}
 }
 
 type terminal struct {
@@ -44,10 +46,6 @@ func (s terminal) classTable() (text string) {
 	rows := viewClasses(s.run.Verdict)
 	if rows == nil {
 		return ""
-	}
-	var untested []string
-	if s.OnlyTestedClasses {
-		rows, untested = splitUntested(rows)
 	}
 	heading := classView{Class: "class (faults)"}
 	for _, column := range columnsOf(s.run.Verdict) {
@@ -68,35 +66,23 @@ func (s terminal) classTable() (text string) {
 		}
 		text += strings.TrimRight(line, " ") + "\n"
 	}
-	if untested != nil {
-		text += "  " + notTested + ": " + format.Printable(strings.Join(untested, ", ")) + "\n"
-	}
-	if s.WithoutFootnotes {
-		return text
-	}
 	for _, footnote := range footnotesOf(s.run.Verdict) {
 		text += "  " + footnote + "\n"
 	}
 	return text
 }
 
-// splitUntested returns the rows that have a result, and the classes of the others.
-func splitUntested(rows []classView) (tested []classView, untested []string) {
+func untestedClasses(rows []classView) (classes []string) {
 	for _, row := range rows {
-		if slices.ContainsFunc(row.Cells, func(c cellView) bool { return c.Text != notTested }) {
-			tested = append(tested, row)
-		} else {
-			untested = append(untested, row.Class)
+		if !slices.ContainsFunc(row.Cells, func(c cellView) bool { return c.Text != notTested }) {
+			classes = append(classes, row.Class)
 		}
 	}
-	return tested, untested
+	return classes
 }
 
 // failingInputs returns the lines about the inputs that kept failing. The warnings have the others.
 func (s terminal) failingInputs() (text string) {
-	if s.WithoutFailingInputs {
-		return ""
-	}
 	for _, sentence := range s.run.Application.describeFailingInputs(false) {
 		text += "  " + s.Wrap(format.Printable(sentence), 2, 2) + "\n"
 	}
@@ -111,11 +97,11 @@ func (s terminal) steps() string {
 	}
 	text := "Steps of one input, and the faults at each:\n"
 	steps := v.Steps
-	if s.OnlyFailedSteps {
+	if s.IsBrief {
 		steps = aroundFailure(v.Steps, s.mainStep())
 	}
 	if len(steps) == 0 {
-		return "The report shows the faults at the " + format.Counted(int64(len(v.Steps)), "step") + " of an input.\n"
+		return ""
 	}
 	if len(steps) < len(v.Steps) {
 		text = fmt.Sprintf("Steps of one input (%d of %d), and the faults at each:\n", len(steps), len(v.Steps))
@@ -159,12 +145,12 @@ func aroundFailure(steps []stepView, number int) []stepView {
 	return steps[max(0, at-1):min(len(steps), at+2)]
 }
 
-// faultsAt describes the faults at a step. A summary that was cut only counts those that passed.
+// faultsAt describes the faults at a step. A brief summary only counts those that passed.
 func (s terminal) faultsAt(step stepView) (list []string) {
 	const fitsALine = 3
 	passes := 0
 	for _, t := range step.Trials {
-		if t.Status == passed && s.OnlyFailedFaults && len(step.Trials) > fitsALine {
+		if t.Status == passed && s.IsBrief && len(step.Trials) > fitsALine {
 			passes++
 		} else {
 			list = append(list, t.Text())
@@ -180,13 +166,12 @@ func (s terminal) faultsAt(step stepView) (list []string) {
 func (s terminal) logs() (text string) {
 	const mostLines = 3
 	mostLogs := 4
-	if s.ShortLogs {
+	if s.IsBrief {
 		mostLogs = 1
 	}
 	v := s.page
 	slug := s.run.Verdict.MainProperty
-	lastLinesExplain := slug == check.ApplicationProgress // the timeline has the lines about an input
-	if !check.IsProperty(slug) || s.ShortLogs && !lastLinesExplain {
+	if !check.IsProperty(slug) {
 		return ""
 	}
 	for _, in := range v.Logs[:min(len(v.Logs), mostLogs)] {

@@ -231,6 +231,12 @@ func (p *packer) describeFinding(m *markdown) {
 		}
 	}
 	m.WriteString("\n> " + page.MarkdownCell(page.Clip(p.redactor.Text(f.violation.Detail))) + "\n")
+	if risk := checker.RiskOf(f.cause.Property, f.cause.Code); risk != "" {
+		m.paragraph(risk)
+	}
+	for _, hint := range p.hints() {
+		m.paragraph("Hint: " + p.redactor.Text(hint))
+	}
 	if len(others) > 0 {
 		m.paragraph("The run also violated: " + strings.Join(others, ", ") + ".")
 	}
@@ -245,6 +251,18 @@ func (p *packer) describeFinding(m *markdown) {
 		}
 		m.code("text", lines...)
 	}
+}
+
+// hints returns the advice that the run's summary gives for the finding.
+func (p *packer) hints() []string {
+	f := p.finding
+	if _, main, _ := reports.Subject(f.Verdict); main == f.violation {
+		return f.Run.Hints(f.Verdict)
+	}
+	if x := f.Run.ExplanationOf(f.cause.Property, f.cause.Code); x != nil {
+		return x.Hints
+	}
+	return nil
 }
 
 func (p *packer) describeSetup(m *markdown) {
