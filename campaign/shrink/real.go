@@ -136,13 +136,17 @@ func (s *realSearch) suspectedPlans() (list []*candidate) {
 	lean := func(kept ...unit) scenarios.Plan { return withLeanWorkload(b.withOnly(kept...), b.symptom) }
 	first := suspects[0]
 	s.unedited = s.asEither(lean(units[first]))
+	alone := s.asEither(b.withOnly(units[first]))
+	if isEpisode := b.plan.Faults[units[first][0]-1].Episode != 0; isEpisode { // it is short already, and an edit may lose the failure
+		list = append(list, alone)
+	}
 	list = append(list, s.asScenario(b.simplest()), s.unedited, s.asEither(lean(units[max(0, first-1):first+1]...)))
 	list = append(list, s.elsewhere...)
 	for _, other := range suspects[1:] {
 		list = append(list, s.asEither(lean(units[other])))
 	}
 	upToSuspects := b.withOnly(units[:slices.Max(suspects)+1]...)
-	return append(list, s.asEither(b.withOnly(units[first])), s.asScenario(upToSuspects), s.asPlan(upToSuspects))
+	return append(list, alone, s.asScenario(upToSuspects), s.asPlan(upToSuspects))
 }
 
 // asPlan returns the candidate that runs p as it is, or nil if p cannot run.

@@ -74,7 +74,11 @@ func (s *realSearch) fewerUnits(ctx context.Context) {
 // simplifications returns the candidates that are simpler than the result in one way.
 func (s *realSearch) simplifications() (list []*candidate) {
 	b := s.best
-	p := b.withOnly(unitsOf(b.plan, b.trial)...)
+	units := unitsOf(b.plan, b.trial)
+	p := b.withOnly(units...)
+	if len(units) == 1 && len(p.Episodes) > 0 { // all simplifications at once may save a run for each
+		list = append(list, s.ifChanged(p, b.simplest()))
+	}
 	if s.smallest().file == nil {
 		list = append(list, s.asScenario(p))
 	}
