@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,6 +100,7 @@ type producer struct {
 }
 
 func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []string, err error) {
+	var full error // the replicas' refusals must not take its place
 	for range p.servers {
 		turn := p.turn.Load()
 		s := p.servers[int(turn)%len(p.servers)]
@@ -113,14 +115,23 @@ func (p *producer) publish(ctx context.Context, e workload.Effect) (positions []
 		if !refused(err) {
 			return nil, err
 		}
+		if isAtMaxmemory(err) {
+			full = err
+		}
 	}
-	return nil, adapter.Refused(err)
+	return nil, adapter.Refused(cmp.Or(full, err))
 }
 
 // needsFault reports whether an error is a server's answer that only a fault can justify. A server that has
 // reached maxmemory is right to refuse, and a vanished stream is a violation of its own.
 func needsFault(err error) bool {
-	return answered(err) && !errors.Is(err, errNoStream) && !hasCode(err, "OOM")
+	return answered(err) && !errors.Is(err, errNoStream) && !isAtMaxmemory(err)
+}
+
+// isAtMaxmemory reports whether an error is the refusal of a server that has reached maxmemory. It may
+// reach that only at the end of a transaction.
+func isAtMaxmemory(err error) bool {
+	return hasCode(err, "OOM", "EXECABORT Transaction discarded because of: OOM")
 }
 
 // publish appends the messages to the stream, and waits until they count as acknowledged.

@@ -2,12 +2,14 @@ package redis
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/gomodule/redigo/redis"
 
 	"pestle/systems"
+	"pestle/workload"
 )
 
 func TestReadMemory(t *testing.T) {
@@ -21,9 +23,27 @@ func TestReadMemory(t *testing.T) {
 }
 
 func TestOfARefusalOnlyThatAtMaxmemoryNeedsNoFault(t *testing.T) {
-	for reply, want := range map[redis.Error]bool{"OOM command not allowed": false, "MISCONF errors writing to the AOF": true, "READONLY replica": true} {
+	const aborted = "EXECABORT Transaction discarded because of: "
+	for reply, want := range map[redis.Error]bool{
+		"OOM command not allowed": false, aborted + "OOM command not allowed": false,
+		"MISCONF errors writing to the AOF": true, aborted + "MISCONF errors writing to the AOF": true, "READONLY replica": true,
+	} {
 		if needsFault(reply) != want {
 			t.Errorf("%s: want %t", reply, want)
+		}
+	}
+}
+
+func TestTheRefusalsOfReplicasDoNotHideThatThePrimaryIsAtMaxmemory(t *testing.T) {
+	for first, want := range map[string]bool{"-OOM command not allowed\r\n": false, "-READONLY replica\r\n": true} {
+		p := new(producer)
+		for _, reply := range []string{first, "-READONLY replica\r\n", "-READONLY replica\r\n"} {
+			p.servers = append(p.servers, serverAt(t, serve(t, map[string]string{"CLIENT": okReply, "XADD": reply})))
+		}
+		e := workload.Effect{Topic: "orders"}
+		e.Sends = slices.Grow(e.Sends, 1)[:1]
+		if _, err := p.publish(t.Context(), e); !refused(err) || needsFault(err) != want {
+			t.Errorf("after %q, the error is %v", first, err)
 		}
 	}
 }
