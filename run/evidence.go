@@ -42,7 +42,7 @@ func (m *Machine) meetsAll(conditions []faults.Condition, w *wait, ending *actio
 			ledger := m.episodes.messages
 			*w = wait{done: w.done, begun: true, since: m.activeTime(), sends: ledger.Sends(), acks: ledger.Acks(), bytes: ledger.Bytes()}
 			w.healthyAcks = m.episodes.healthyAcks.count
-			m.prepare(c)
+			m.prepare(c, conditions[w.done+1:])
 		}
 		since := w.since
 		if c.For == faults.CaughtUp {
@@ -67,8 +67,8 @@ func (m *Machine) endsOnEvidence(a *action) bool {
 }
 
 // prepare makes the clients bring the messages into a state. Extra messages make that independent of the
-// workload's rate.
-func (m *Machine) prepare(c faults.Condition) {
+// workload's rate. later holds the conditions that follow.
+func (m *Machine) prepare(c faults.Condition, later []faults.Condition) {
 	e, producers := &m.episodes.current, m.clients(faults.Producer)
 	rush := func(count int64) { m.tellForEpisode(producers, Effect{Kind: Rush, Count: int(count)}) }
 	switch c.For {
@@ -90,7 +90,7 @@ func (m *Machine) prepare(c faults.Condition) {
 			rush(40 * c.Count)
 		}
 	case faults.Large:
-		m.flood(c.Count)
+		m.flood(c.Count, later)
 	case faults.Filled:
 		m.fillMemory()
 	case faults.Relieved:
@@ -113,11 +113,11 @@ func (m *Machine) prepare(c faults.Condition) {
 }
 
 // flood makes the producers send until the episode has that many acks. Some sends may be refused.
-func (m *Machine) flood(count int64) {
+func (m *Machine) flood(count int64, later []faults.Condition) {
 	if e := &m.episodes.current; !e.floods {
 		e.floods = true
 		m.record(history.Event{Ev: history.Note, What: history.NoteFlood, Ref: e.number})
-		m.setMemory(SpareMemory)
+		m.spareMemory(later)
 	}
 	m.tellForEpisode(m.clients(faults.Producer), Effect{Kind: Flood, Count: int(2 * count)})
 }

@@ -1,6 +1,8 @@
 package run
 
 import (
+	"slices"
+
 	"pestle/faults"
 	"pestle/workload"
 )
@@ -27,6 +29,14 @@ type memoryFill struct{ isFull, isRestored bool }
 func (m *Machine) setMemory(stage MemoryStage) {
 	if m.episodes.memoryIsLimited {
 		m.do(Effect{Kind: SetMemory, Memory: stage})
+	}
+}
+
+// spareMemory lowers the limits only if a later condition of the same step restores them.
+func (m *Machine) spareMemory(later []faults.Condition) {
+	restores := func(c faults.Condition) bool { return c.For == faults.Relieved }
+	if slices.ContainsFunc(later, restores) {
+		m.setMemory(SpareMemory)
 	}
 }
 

@@ -30,3 +30,12 @@ func TestWithoutALimitTheMemoryIsNeitherChangedNorFilled(t *testing.T) {
 		{1100, "published m1", "flood producer-1, impose kill"},
 	})
 }
+
+func TestAStepThatWouldNotRestoreTheLimitDoesNotLowerIt(t *testing.T) {
+	plan := episodePlan(stepOf(1, 1000, faults.Kill, "broker-1", faults.Condition{For: faults.Large, Count: 1, Within: minute}))
+	play(t, booted(t, plan), []script{
+		{900, "memory limited", ""},
+		{1000, "-", "episode-began, flood, flood producer-1"},
+		{1100, "published m1", "flood producer-1, impose kill"},
+	})
+}
