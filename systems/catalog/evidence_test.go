@@ -11,6 +11,14 @@ import (
 	"pestle/systems/target"
 )
 
+// redeclared returns what RabbitMQ logs when a client declares a classic queue again as a quorum queue.
+func redeclared(queue string) string {
+	const start = "2026-05-04 12:00:00.1+00:00 [error] <0.9.0> "
+	return start + "Channel error on connection <0.8.0> (127.0.0.1:5 -> 127.0.0.1:5672, vhost: '/', user: 'app'), channel 1:\n" +
+		start + "operation queue.declare caused a channel exception precondition_failed: inequivalent arg 'x-queue-type' for queue '" +
+		queue + "' in vhost '/': received 'quorum' but current is 'classic'"
+}
+
 func TestEachSystemRanksItsLogLines(t *testing.T) {
 	for _, c := range []struct {
 		kind, line string
@@ -25,6 +33,8 @@ func TestEachSystemRanksItsLogLines(t *testing.T) {
 		{"kafka", "5123 [handler-4] ERROR kafka.server.ControllerApis - Unexpected error handling request RequestHeader(apiKey=BROKER_HEARTBEAT)\norg.apache.kafka.common.errors.NotControllerException: No controller appears to be active.", evidence.Expected},
 		{"kafka", "5123 [loader] ERROR kafka.server.BrokerMetadataPublisher - Unexpected error while applying a delta", evidence.Serious},
 		{"rabbitmq", "2026-05-04 12:00:00.1+00:00 [error] <0.9.0>   crasher:", evidence.Serious},
+		{"rabbitmq", redeclared("pestle-test.probe"), ""},
+		{"rabbitmq", redeclared("orders"), evidence.Error},
 		{"rabbitmq-stream", "2026-05-04 12:00:00.1+00:00 [warning] <0.9.0> closing AMQP connection <0.9.0>", evidence.Expected},
 		{"redis", "5:M 04 May 2026 12:00:00.100 # Server initialized", ""},
 		{"redis", "5:M 04 May 2026 12:00:00.100 # Error writing to the AOF file: No space left on device", evidence.Error},

@@ -20,7 +20,8 @@ func (*System) LogPatterns() systems.LogPatterns {
 	return systems.LogPatterns{
 		Ignore: []string{
 			`HTTP listener registry`, `deprecated features?`, `by default, this feature`,
-			`proplists.get_keys.{1,2}undefined`, // the harness causes this by polling the management API of a starting node
+			`proplists.get_keys.{1,2}undefined`,                        // the harness causes this by polling the management API of a starting node
+			`inequivalent arg 'x-queue-type' for queue '[^']*\.probe'`, // see probeDefaults
 		},
 		Serious: []string{
 			`crasher:`, `CRASH REPORT`, `\*\* (generic server|state machine) .* terminating`, `reached_max_restart_intensity`, `badmatch`, `function_clause`, `case_clause`, `badarg`,
