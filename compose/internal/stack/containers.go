@@ -55,7 +55,7 @@ func (p *Project) describe(ctx context.Context, s *Service) catalog.Container {
 	c := catalog.Container{
 		Service: s.Name, Hosts: append([]string{cmp.Or(s.Hostname, s.Name)}, p.Aliases(s)...), Image: cmp.Or(built.base, s.Image),
 		Command: s.commandLine(built.Image), Health: s.Healthcheck.Test, Env: built.env, Ports: built.Ports, Job: p.IsJob(s),
-		LimitsMemory: s.limitsMemory(),
+		MemoryLimit: s.memoryLimit(),
 	}
 	maps.Copy(c.Env, s.Environment)
 	for _, e := range s.Networks {
@@ -81,10 +81,13 @@ func (p *Project) describe(ctx context.Context, s *Service) catalog.Container {
 	return c
 }
 
-// limitsMemory reports whether the service has a limit on its memory, under either key.
-func (s *Service) limitsMemory() bool {
-	isSet := func(bytes any) bool { return bytes != nil && fmt.Sprint(bytes) != "0" }
-	return isSet(s.keys["mem_limit"]) || isSet(s.Deploy.Resources.Limits.Memory)
+// memoryLimit returns the limit on the service's memory under either key, in bytes, or 0.
+func (s *Service) memoryLimit() int64 {
+	bytesOf := func(value any) int64 {
+		bytes, _ := strconv.ParseFloat(fmt.Sprint(value), 64) // 0 without the key; Compose has resolved the unit
+		return int64(bytes)
+	}
+	return max(bytesOf(s.keys["mem_limit"]), bytesOf(s.Deploy.Resources.Limits.Memory))
 }
 
 // placeOf names a path of the container as a part of a named volume or of a bound directory, or returns "".

@@ -29,7 +29,7 @@ type Container struct {
 	Ports   []string // the ports inside the container that it publishes or exposes
 	Job     bool     // another service waits for its end
 
-	LimitsMemory bool // it has a limit on its memory
+	MemoryLimit int64 // in bytes, or 0
 
 	Files   func() []File            // lists the small files that the project gives it
 	Missing func(path string) string // returns the absent file that should be bound at a path, or ""

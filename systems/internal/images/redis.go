@@ -121,8 +121,11 @@ func findRedisLosses(b *broker, o options) {
 	case !strings.EqualFold(o.get("appendfsync"), "always"):
 		b.Losses = append(b.Losses, Loss{target.PowerWasLost, "Without appendfsync always, a power loss of " + b.Service + " loses its last writes. Start " + b.Service + " with --appendonly yes --appendfsync always."})
 	}
-	mayLackMaxmemory := b.LimitsMemory && !b.isGuessed
-	if warning := maxmemory.Warning(b.Service, o.get("maxmemory"), o.get("maxmemory-policy"), mayLackMaxmemory); warning != "" {
+	ofContainer := b.MemoryLimit
+	if b.isGuessed { // an unread file may set maxmemory
+		ofContainer = 0
+	}
+	if warning := maxmemory.Warning(b.Service, o.get("maxmemory"), o.get("maxmemory-policy"), ofContainer); warning != "" {
 		b.warn(warning)
 	}
 }

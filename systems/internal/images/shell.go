@@ -19,6 +19,7 @@ type call struct {
 	output        string // the file to which it prints, or ""
 	appends       bool
 	isConditional bool // it stands in an if, a case or a loop
+	isFunction    bool // it calls a function of its script
 }
 
 // shellScript is the text of a script, with the container that runs it.
@@ -40,7 +41,11 @@ func (c Container) split(text string) (calls []call) {
 	}
 	script := shellScript{c, text, map[string]string{}}
 	var branchEnd uint // the offset at which the outermost if, case or loop ends
+	functions := map[string]bool{}
 	syntax.Walk(&syntax.File{Stmts: statements}, func(node syntax.Node) bool {
+		if function, ok := node.(*syntax.FuncDecl); ok && function.Name != nil {
+			functions[function.Name.Value] = true
+		}
 		if statement, ok := node.(*syntax.Stmt); ok {
 			one := call{words: script.wordsOf(statement.Cmd), input: script.heredocOf(statement), isConditional: statement.Pos().Offset() < branchEnd}
 			one.output, one.appends = script.outputOf(statement)
@@ -48,6 +53,7 @@ func (c Container) split(text string) (calls []call) {
 				one.words = []string{"{"}
 			}
 			if len(one.words) > 0 {
+				one.isFunction = functions[one.words[0]]
 				calls = append(calls, one)
 			}
 			script.assign(statement.Cmd)

@@ -13,6 +13,7 @@ func redis() format {
 		signs:   `(append(only|fsync|filename)|maxmemory[\w-]*|requirepass|daemonize|dbfilename|protected-mode|(replica|slave)of|save|bind|cluster-enabled|sentinel)[ \t]+[^=:\s]`,
 		include: func(name string) string { return `include "` + DirMark + "/" + name + `"` },
 		line:    `^["']?[A-Za-z][\w.-]*["']?[ \t]+([^=\s]|=\S)|^(?i:save)$`,
+		usual:   `\w+-.*|(active|log|master|max|primary|rdb|unixsocket)\w*|aclfile|databases|dir|hz|include|loadmodule|pidfile|port|save|supervised|timeout|user`,
 		rules: []rule{
 			{addresses, `bind(-source-addr)?|port|tls-port|unixsocket\w*|protected-mode|(replica|slave|cluster)-announce-.*|rdma-.*`},
 			{paths, `dir|pidfile|logfile|syslog-.*|loadmodule|cluster-config-file`},
@@ -40,7 +41,7 @@ func finishRedis(c *copier) error {
 	if c.value("cluster-enabled") == "yes" {
 		return fmt.Errorf("%s: cluster-enabled makes a sharded Redis Cluster, which Pestle does not support; test one primary, with or without replicas", c.last("cluster-enabled").where())
 	}
-	if warning := maxmemory.Warning("Redis", c.value("maxmemory"), c.value("maxmemory-policy"), false); warning != "" {
+	if warning := maxmemory.Warning("Redis", c.value("maxmemory"), c.value("maxmemory-policy"), 0); warning != "" {
 		c.note("%s", warning)
 	}
 	const primary, needed = `(replica|slave)of`, `min-(replicas|slaves)-to-write`

@@ -2,6 +2,7 @@ package conffile
 
 import (
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 )
@@ -13,13 +14,16 @@ const kubernetesRecipe = `"Kubernetes" in docs/guides/brokers.md shows how to ge
 // refuseOtherFormat returns an error that says what a file is, if it describes a deployment.
 func refuseOtherFormat(path, text string) error {
 	const nestedYAML = `(?m)^[\w.-]+:[ \t]*(#.*)?\n(\s*#.*\n)*\s*?([ \t]+[\w./-]+:\s|[ \t]*- )`
+	const blockOfText = `(?m)^[\w.-]+:[ \t]*(\|[-+]?|>[-+])[ \t]*(#.*)?$` // it may hold a broker's whole file
 	hasSigns := func(f format) bool { return f.signsIn(text) > 0 }
+	isNamedYAML := matches(`(?i)\.ya?ml$`, path)
+	isNamedValues := isNamedYAML && matches(`(?i)values`, filepath.Base(path))
 	switch {
 	case matches(`(?m)^[ \t{-]*"?apiVersion"?:`, text) && matches(`\bkind"?:`, text):
 		return fmt.Errorf("%s is a Kubernetes resource, and not a broker's configuration file; %s", path, kubernetesRecipe)
 	case matches(`(?m)^services:`, text):
 		return fmt.Errorf("%s is a Compose file; run pestle init --compose %[1]s", path)
-	case matches(nestedYAML, text), matches(`(?i)\.ya?ml$`, path) && !slices.ContainsFunc(formats(), hasSigns):
+	case matches(nestedYAML, text), matches(blockOfText, text), isNamedValues, isNamedYAML && !slices.ContainsFunc(formats(), hasSigns):
 		return fmt.Errorf("%s is YAML, such as Helm values, and not a broker's configuration file; %s", path, kubernetesRecipe)
 	}
 	return nil
