@@ -103,6 +103,18 @@ func TestLeaderSendsWhatAFollowerCannotRead(t *testing.T) {
 	}
 }
 
+func TestPullWithoutAWaitSucceedsAtAFollowerWhoseReadsHang(t *testing.T) {
+	c := newBacklogRigs(t, step.Config{}, 5, 100)
+	c.nodes[c.follower].slowReads = true
+	q := pullOf(1, 60*second)
+	q.Pull.Wait = 0
+	for i, want := range c.bodies {
+		if got := pulledBodies(c.call(c.follower, q)); got != want {
+			t.Errorf("pull %d got %q, want message %d", i, got, i)
+		}
+	}
+}
+
 func TestCachedMessageWaitsBehindAReference(t *testing.T) {
 	c := newBacklogRigs(t, step.Config{}, 3, 100)
 	c.bodies = append(c.bodies, c.fill(3)...)

@@ -21,6 +21,9 @@ import (
 const (
 	// localReadLimit is the longest time that a record waits at the home.
 	localReadLimit = 200 * step.Millisecond
+	// pulledReadLimit replaces it for pulls. The shortest pull would otherwise end before the home gives
+	// up, and so would every later one.
+	pulledReadLimit = minPullWait / 2
 	// localReadRest is how long a tap declines references after one has failed.
 	localReadRest = 2000 * step.Millisecond
 	// localReadWindows limits the bytes of all waiting messages of a node, as a multiple of clientWindow.
@@ -50,6 +53,14 @@ func (x *record) isReference() bool { return x.verb == verbMessage && len(x.stor
 // isRevoked reports whether a record is a message that the leader takes back.
 func (t *tap) isRevoked(x *record) bool { return x.verb == verbMessage && x.round != t.round }
 
+// readDeadline returns the monotonic time until which a tap's first record may wait.
+func (t *tap) readDeadline() int64 {
+	if t.sub.pulled {
+		return t.local.waiting[0].since + pulledReadLimit
+	}
+	return t.local.waiting[0].since + localReadLimit
+}
+
 // offerLocalReads tells a tap's leader whether it may send references, if that has changed.
 func (r *Relay) offerLocalReads(t *tap) {
 	takes := r.Meta.Level >= state.Level5 && t.group.lead != r.Config.Node && r.Now.Mono >= t.local.restUntil
@@ -78,7 +89,7 @@ func (r *Relay) receiveInOrder(now step.Time, t *tap, x *record, fx *step.Effect
 	w.stored = bytes.Clone(x.stored)
 	q.waiting = append(q.waiting, w)
 	if !q.timer.IsSet() {
-		r.Deadlines.Set(&q.timer, now.Mono+localReadLimit, localReadTimer{r, t})
+		r.Deadlines.Set(&q.timer, t.readDeadline(), localReadTimer{r, t})
 	}
 	r.resolveReferences(t, fx)
 }
@@ -218,9 +229,9 @@ func (x localReadTimer) Expire(now step.Time, fx *step.Effects) {
 	r.resolveReferences(x.t, fx) // a revocation may have ended the wait
 	switch {
 	case len(q.waiting) == 0:
-	case now.Mono >= q.waiting[0].since+localReadLimit:
+	case now.Mono >= x.t.readDeadline():
 		r.declineReferences(x.t)
 	default:
-		r.Deadlines.Set(&q.timer, q.waiting[0].since+localReadLimit, x)
+		r.Deadlines.Set(&q.timer, x.t.readDeadline(), x)
 	}
 }

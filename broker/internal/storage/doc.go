@@ -179,7 +179,7 @@
 //     when a topic or channel is created or changed.
 //   - A follower gets no more entries of a group while 4 MiB, or 1,024 batches, wait for its sync.
 //   - A consumer that lags reads from its own node's disk, or from the leader's after a read has
-//     taken 0.2 s.
+//     taken 0.2 s (0.05 s for a pull).
 //
 // A node whose disk filled up first lacks the messages that the others have stored since. If the
 // majority needs that node because another one is down, it must store those messages before it can
