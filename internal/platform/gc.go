@@ -4,14 +4,31 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
+	"sync"
 )
 
-// TuneGCForSimulation trades about 150 MB of memory for a quarter less CPU time in simulated
-// runs, unless GOGC is set. It also turns off memory profiling, which these runs do not
-// need.
+var tuneOnce sync.Once
+
+// TuneGCForSimulation lets the heap grow by about 100 MB between collections, and a large one by half, unless
+// GOGC is set. A simulation makes much garbage, and a large heap is mostly its disks, which are cheap to collect.
+// It also turns off memory profiling, which these runs do not need.
 func TuneGCForSimulation() {
 	runtime.MemProfileRate = 0
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(400)
+		tuneOnce.Do(func() { tuneGC(struct{}{}) })
 	}
+}
+
+// tuneGC sets the target of the next collection, and calls itself after that.
+func tuneGC(struct{}) {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	debug.SetGCPercent(gcPercentFor(live[0].Value.Uint64()))
+	runtime.AddCleanup(new([64]byte), tuneGC, struct{}{})
+}
+
+func gcPercentFor(liveBytes uint64) int {
+	const headroom, least, most = 100 << 20, 50, 400
+	return int(min(max(100*headroom/max(liveBytes, 1), least), most))
 }

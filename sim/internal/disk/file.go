@@ -38,6 +38,19 @@ func (f *file) revert(e extent) {
 	}
 }
 
+// shareEqualPages keeps one copy of each page that ends within e, if its written and its durable content are
+// equal. A page that ends later would soon be written again.
+func (f *file) shareEqualPages(e extent) {
+	end := min((e.off()+e.size())/pageSize, int64(len(f.written.pages)), int64(len(f.durable.pages)))
+	for i := e.off() / pageSize; i < end; i++ {
+		written, durable := f.written.pages[i], f.durable.pages[i]
+		if written != nil && durable != nil && *written == *durable {
+			f.written.pages[i] = durable
+			f.written.owned[i], f.durable.owned[i] = false, false
+		}
+	}
+}
+
 // shrink truncates the file to its durable size.
 func (f *file) shrink() {
 	f.size = f.durableSize

@@ -45,6 +45,7 @@ func (d *Disk) persistOne(o *operation) {
 		return
 	}
 	o.file.durable.write(o.sectors().off(), d.snapshot(o))
+	o.file.shareEqualPages(o.sectors())
 	o.file.durableSize = o.size
 	o.file.rewrite(o.off, d.snapshot(o)[o.off%sectorSize:][:o.n])
 }
