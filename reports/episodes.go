@@ -79,56 +79,6 @@ func (t *Tally) observeEpisode(e *history.Event) {
 	}
 }
 
-// episodeRow is one episode on a run's page.
-type episodeRow struct {
-	Number                    int
-	What, Began, Met, Recover string
-	Untested, Unrecovered     bool
-}
-
-func episodeRows(list []Episode) (rows []episodeRow) {
-	for _, e := range list {
-		row := episodeRow{Number: e.Number, What: e.Describe(), Met: e.describeMet(), Untested: !e.Tested()}
-		if e.Began != faults.Never {
-			row.Began = format.Span(e.Began)
-		}
-		switch {
-		case e.Ended == faults.Never:
-		case e.Unsettled:
-			row.Recover, row.Unrecovered = "messages were missing", true
-		case e.Recovered:
-			row.Recover = format.Span(e.Recovery)
-		default:
-			row.Recover, row.Unrecovered = "not within "+format.Span(e.Recovery), true
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
-func (e Episode) describeMet() string {
-	count := format.Number(int64(e.Messages))
-	switch {
-	case e.Began == faults.Never:
-		return "it did not run"
-	case e.Ended == faults.Never:
-		return "the run ended first"
-	case !e.Struck && e.Blow != faults.None:
-		return "its blow had no effect"
-	case e.lacksImpairment():
-		return "its impairment had no effect"
-	case e.Queue == faults.Empty && e.Messages == 0:
-		return "an empty queue"
-	case e.Queue == faults.Empty:
-		return count + " unfinished"
-	case e.Queue == faults.Publishing:
-		return count + " being published"
-	case e.Queue == faults.Large:
-		return count + " waiting"
-	}
-	return count + " " + string(e.Queue)
-}
-
 // episodes returns the summary's line on the episodes, or "" if the plan has none.
 func (s *summary) episodes() string {
 	if len(s.run.Episodes) == 0 {

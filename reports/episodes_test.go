@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/checker"
 	"pestle/faults"
 	"pestle/history"
 	"pestle/scenarios"
@@ -26,7 +27,7 @@ func TestAnEpisodeCountsOnlyIfItsBlowMetItsState(t *testing.T) {
 		plan := scenarios.Plan{Episodes: []scenarios.Episode{{Queue: c.queue, Blow: faults.Kill}, {Queue: c.queue, Blow: faults.Stop}}}
 		plan.Faults = []faults.Fault{{Episode: 1}, {Episode: 2}}
 		list := Count(plan, []history.Event{{Ev: history.Note, What: history.NoteEpisodeBegan, Ref: 1}, c.end.Note()}).Episodes()
-		rows := episodeRows(list)
+		rows := episodeRows(Run{Episodes: list}, NewExtract(scenarios.Plan{}, checker.Verdict{}), nil)
 		if list[0].Tested() != c.tested {
 			t.Errorf("%s, %+v: tested is %t", c.queue, c.end, !c.tested)
 		}

@@ -173,7 +173,7 @@ func (x *Explanation) SuspectText() string {
 	}
 	text := names[0]
 	if all := len(names) + x.Unlisted; all > 1 {
-		text = fmt.Sprintf("%d are possible, the most likely first: %s", all, firstFew(names, all, "; "))
+		text = fmt.Sprintf("one of %d, the most likely first: %s", all, firstFew(names, all, "; "))
 	}
 	if others != nil {
 		text += ". Other violations point to " + firstFew(others, len(others), ", ")

@@ -79,7 +79,7 @@ func TestTheTerminalAndThePageNameTheSameEpisode(t *testing.T) {
 
 func TestSeveralSuspectsAreNamedAsSeveral(t *testing.T) {
 	_, run, verdict := losesInEpisodes(false)
-	const want = "suspects 3 are possible, the most likely first: episode 2: a power loss, with waiting messages; episode 3: a kill"
+	const want = "suspects one of 3, the most likely first: episode 2: a power loss, with waiting messages; episode 3: a kill"
 	if text := summaryWords(t, run, verdict); !strings.Contains(text, want) {
 		t.Errorf("the summary is:\n%s", text)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"pestle/checker"
+	"pestle/faults"
 	"pestle/history"
 	"pestle/history/queue"
 	"pestle/scenarios"
@@ -23,6 +24,7 @@ type Extract struct {
 	channels  []string
 	rates     []rate
 	latencies latencies
+	open      map[string]int // the number of messages that each producer has sent, and is not done with
 }
 
 // rate counts the sends and deliveries in one time bucket of the report's charts, at the
@@ -30,12 +32,13 @@ type Extract struct {
 type rate struct {
 	t                    int64 // time of the bucket's first event
 	attempts, acks, lost int64
+	isWaiting            bool    // at the bucket's end, some producer waited for an answer or for its next try
 	deliveries           []int64 // indexed like Extract.channels
 }
 
 // NewExtract returns an empty Extract for a run with the given plan and verdict.
 func NewExtract(plan scenarios.Plan, verdict checker.Verdict) *Extract {
-	x := &Extract{Tally: NewTally(plan), keptIDs: map[string]bool{}, latencies: latencies{}}
+	x := &Extract{Tally: NewTally(plan), keptIDs: map[string]bool{}, latencies: latencies{}, open: map[string]int{}}
 	x.meter.OnMessage = x.latencies.add
 	for _, p := range verdict.Properties {
 		for _, v := range p.Violations {
@@ -51,6 +54,7 @@ func NewExtract(plan scenarios.Plan, verdict checker.Verdict) *Extract {
 func (x *Extract) Observe(e *history.Event) {
 	x.Tally.Observe(e)
 	x.count(e)
+	x.trackOpenMessages(e)
 	if e.Ev == history.Attempt && x.messages <= few && !x.keptIDs[e.ID] {
 		x.keptIDs[e.ID] = true
 		x.messages++
@@ -70,6 +74,25 @@ func (x *Extract) keeps(e *history.Event) bool {
 		e.What != history.NoteEffectsRead && e.What != history.NoteAppStarved && e.What != history.NoteClientStarved && e.What != history.NoteEffect && !queue.IsRecord(e.What)
 }
 
+func (x *Extract) trackOpenMessages(e *history.Event) {
+	switch {
+	case e.Ev == history.Attempt && e.Try <= 1:
+		x.open[e.Src]++
+	case e.Ev == history.Ack, e.Ev == history.Note && e.What == history.NoteGaveUp:
+		x.open[e.Src]--
+		if x.open[e.Src] <= 0 {
+			delete(x.open, e.Src)
+		}
+	case e.Ev == history.Fault && faults.Kind(e.What).Spec().Ends:
+		delete(x.open, e.Target)
+	default:
+		return
+	}
+	if len(x.rates) > 0 {
+		x.rates[len(x.rates)-1].isWaiting = len(x.open) > 0
+	}
+}
+
 func (x *Extract) count(e *history.Event) {
 	switch e.Ev {
 	case history.Attempt, history.Ack, history.Fail, history.Unknown, history.Consume:
@@ -78,7 +101,7 @@ func (x *Extract) count(e *history.Event) {
 	}
 	last := len(x.rates) - 1
 	if last < 0 || (e.T-x.Origin)/steps[0] != (x.rates[last].t-x.Origin)/steps[0] {
-		x.rates = append(x.rates, rate{t: e.T})
+		x.rates = append(x.rates, rate{t: e.T, isWaiting: len(x.open) > 0})
 		last++
 	}
 	r := &x.rates[last]

@@ -28,6 +28,7 @@ type fault struct {
 	Length   string // duration of the fault, as text
 	Late     string // delay relative to the planned time, as text
 	Outage   string // the longest wait of a producer, as text
+	Episode  int    // the number of its episode, or 0
 	Note     string // free-text note from faults.ndjson
 
 	missed           bool // the run's FaultSummary says that the fault did not take effect
@@ -61,6 +62,7 @@ func faultRows(plan scenarios.Plan, run Run, events []history.Event) []fault {
 	for _, p := range plan.Faults {
 		f := row(p.Ref, string(p.Kind), p.Target)
 		f.Asked, f.Call = describeSchedule(p), page.Clip(describeCall(p))
+		f.Episode = p.Episode
 	}
 	for i := range events {
 		e := &events[i]

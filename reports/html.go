@@ -78,6 +78,7 @@ type view struct {
 	Timeline      *timeline // nil when the history is empty
 	What          string    // this run's violation in one sentence
 	InCampaign    bool
+	InRun         bool            // it is the smallest run in the directory of a larger one
 	Suspects      map[string]bool // the URL fragments of their rows
 	Picture       *picture        // nil when there is no violation
 	OwnPicture    *picture        // this run's steps, if Picture has those of a smaller run that was first sought in the simulator; otherwise nil
@@ -87,6 +88,7 @@ type view struct {
 	Logs          *logsView    // nil when the brokers logged no warning or error
 	Setup         *setupView   // nil when no settings were read
 	Episodes      []episodeRow
+	WorstEpisode  *episodeRow // the one with the longest outage, or nil
 	Faults        []fault
 	MoreFaults    int
 	Facts         []fact
@@ -128,7 +130,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		Claims: verdict.Claims, Hazards: run.hazards(verdict), Excuses: usedExcuses(verdict.Properties),
 		Groups: newFindings(plan, verdict, run.Diagnosis, events, rows),
 		Faults: rows[:min(len(rows), maxFaultRows)], MoreFaults: max(0, len(rows)-maxFaultRows),
-		Facts: facts(run, plan), Episodes: episodeRows(run.Episodes),
+		Facts: facts(run, plan), Episodes: episodeRows(run, x, rows),
 		Files: files, Service: run.service(verdict).Page(),
 		Logs:  newLogsView(logs),
 		State: newStateView(run, verdict),
@@ -146,7 +148,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	for _, s := range v.Blame.Likeliest() {
 		v.Suspects[s.Anchor()] = true
 	}
-	v.InCampaign = isInCampaign(dir)
+	v.InCampaign, v.InRun = isInCampaign(dir), run.Shrunk && isInRun(dir)
 	v.Release = page.Clip(run.release())
 	v.Caveat = page.Clip(run.caveat(verdict))
 	if outcome == string(Passed) {
@@ -165,7 +167,8 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		s := newScale(events, x.quietWaits()...)
 		t.logLanes(s, logs)
 		if v.Figures = run.shownFigures(); v.Figures != nil {
-			v.Plots = newClientPlots(s, x, t, v.Figures)
+			v.Plots = newClientPlots(s, x, t, v.Figures, v.Episodes)
+			v.WorstEpisode = episodeOf(v.Figures.Outage, v.Episodes)
 			t.Charts = t.Charts[1:] // the plots have the throughput
 		}
 		v.Timeline = &t
@@ -202,6 +205,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	if _, first, _ := Subject(verdict); first.Trial != "" && run.VM == nil {
 		v.Commands = append(v.Commands, fact{"Repeat only this fault", page.ReplayCommand(dir)})
 	}
+	v.Commands = slices.CompactFunc(v.Commands, func(a, b fact) bool { return a.Text == b.Text })
 	if effects := x.service.Series(); effects != nil { // Pestle's own deliveries say little about it
 		v.Tiles[1] = countedTile(int64(len(effects[0].Times)), "effect", "")
 		if service := run.serviceState(); service.ChoseFaults {
@@ -215,6 +219,12 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 // isInCampaign reports whether a run's directory is among those of a campaign.
 func isInCampaign(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, "..", "..", rundir.CampaignResultsName))
+	return err == nil
+}
+
+// isInRun reports whether a run's directory lies in that of another run.
+func isInRun(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "..", VerdictName))
 	return err == nil
 }
 

@@ -38,8 +38,9 @@ func (l latencies) add(firstTry, took int64) {
 
 // clientPlots are the plots at the top of a run's page.
 type clientPlots struct {
-	Faults     []mark // the spans of the faults, which shade both plots
-	Kinds      []key
+	Spans      []mark // the episodes, or else the faults, which shade both plots
+	Kinds      []key  // the legend of those faults
+	Idle       []band // the times in which the producers had nothing to send
 	Cells      int
 	Acked      string // SVG path with a dot for each latency
 	GivenUp    string
@@ -51,14 +52,49 @@ type clientPlots struct {
 // level is a line of the latency axis.
 type level struct{ Y, Name string }
 
-func newClientPlots(s scale, x *Extract, t timeline, f *figures.Figures) *clientPlots {
-	p := &clientPlots{Cells: s.cells, Kinds: t.Kinds, Throughput: throughputChart(s, x)}
+func newClientPlots(s scale, x *Extract, t timeline, f *figures.Figures, episodes []episodeRow) *clientPlots {
+	p := &clientPlots{Cells: s.cells, Throughput: throughputChart(s, x), Spans: episodeSpans(s, episodes), Idle: idleBands(s, x.rates)}
 	p.Label = fmt.Sprintf("latency over time, from when each message was due: %s; %s given up", f.Latency, format.Counted(f.Abandoned, "message"))
-	for _, l := range t.Lanes {
-		p.Faults = append(p.Faults, l.Marks...)
+	if len(p.Spans) == 0 {
+		p.Spans, p.Kinds = faultSpans(t.Lanes), t.Kinds
 	}
 	p.drawLatencies(s, x.latencies)
 	return p
+}
+
+// faultSpans returns the faults of all lanes. Those of the brokers come last, so that they lie on top.
+func faultSpans(lanes []lane) []mark {
+	var ofClients, ofBrokers []mark
+	for _, l := range lanes {
+		for _, m := range l.Marks {
+			m.Label = ""
+			switch {
+			case m.Href == "": // an exit is no fault
+			case isBroker(l.Name):
+				ofBrokers = append(ofBrokers, m)
+			default:
+				ofClients = append(ofClients, m)
+			}
+		}
+	}
+	return append(ofClients, ofBrokers...)
+}
+
+// idleBands returns the times of a second or more in which no producer sent, waited for an answer, or had
+// a failure to retry.
+func idleBands(s scale, rates []rate) (bands []band) {
+	var last *rate // the latest with a send or an answer
+	for i := range rates {
+		r := &rates[i]
+		if r.attempts+r.acks+r.lost == 0 {
+			continue
+		}
+		if last != nil && !last.isWaiting && r.t-last.t >= second+steps[0] {
+			bands = append(bands, s.band(last.t+steps[0], r.t, ""))
+		}
+		last = r
+	}
+	return bands
 }
 
 func (p *clientPlots) drawLatencies(s scale, seen latencies) {

@@ -176,6 +176,7 @@ func NewStory(run Run, verdict checker.Verdict, events []history.Event) (s Story
 		t.steps, room = append(t.steps, threats...), room+len(threats) // They must not displace the send.
 	}
 	t.addBrokerSteps(run.Moments, effective)
+	t.addLeaderSteps(events)
 	what := t.describeViolation(slug, v)
 	if v.Vanished() {
 		what = t.vanished(v, events)

@@ -282,8 +282,12 @@ func (s scale) chart(class, name string, counts, against []int64, againstName st
 			top = max(top, rate(against[i]))
 		}
 	}
-	top = roundUp(top)
+	peakTop := roundUp(top)
+	top = min(peakTop, roundUp(max(1, burstFactor*rate(usualCount(counts)))))
 	c := chart{Name: name, Class: class, Cells: s.cells, Top: format.Number(top) + "/s"}
+	if top < peakTop {
+		c.Top += "; bursts are cut off"
+	}
 	c.Area = stairs(counts, rate, top, true)
 	if against != nil {
 		c.Line = stairs(against, rate, top, false)
@@ -301,6 +305,18 @@ func (s scale) chart(class, name string, counts, against []int64, againstName st
 	}
 	c.Label = fmt.Sprintf("%s over time: %s in total, with a peak of %s per second", name, format.Number(sum), format.Number(peak))
 	return c
+}
+
+// burstFactor is how many times its usual rate a chart shows. A higher scale would hide the outages.
+const burstFactor = 4
+
+// usualCount returns the median of the counts that are not zero, or 0.
+func usualCount(counts []int64) int64 {
+	busy := slices.DeleteFunc(slices.Sorted(slices.Values(counts)), func(n int64) bool { return n == 0 })
+	if len(busy) == 0 {
+		return 0
+	}
+	return busy[len(busy)/2]
 }
 
 // roundUp rounds n up to a number with one significant digit, or with two if the second is
@@ -321,7 +337,7 @@ func stairs(counts []int64, rate func(int64) int64, top int64, closed bool) stri
 	var b strings.Builder
 	last := int64(-1)
 	for i, n := range counts {
-		y := chartTop - rate(n)*chartTop/top
+		y := chartTop - min(rate(n), top)*chartTop/top
 		switch {
 		case i == 0 && closed:
 			fmt.Fprintf(&b, "M0 %dV%d", chartTop, y)

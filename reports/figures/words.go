@@ -42,6 +42,9 @@ func Span(ns int64) string {
 
 // DescribeLost returns the number of lost messages, or its lower bound.
 func (f Figures) DescribeLost() string {
+	if f.LostMore && f.Lost == 0 {
+		return "unknown"
+	}
 	if f.LostMore {
 		return "≥ " + format.Number(f.Lost)
 	}
@@ -130,8 +133,8 @@ func (o Outage) String() string {
 
 func (o Outage) describeWait() string {
 	text := fmt.Sprintf("%s waited %s after %s of %s", o.Producer, format.Span(o.Wait), o.Kind, o.Target)
-	if o.Episode > 0 {
-		text += fmt.Sprint(" in episode ", o.Episode)
+	if o.Episode > 0 { // several of its faults may have acted together
+		text = fmt.Sprintf("%s waited %s in episode %d", o.Producer, format.Span(o.Wait), o.Episode)
 	}
 	if o.Unended {
 		text += ", until the run ended"

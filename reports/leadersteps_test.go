@@ -1,0 +1,28 @@
+package reports
+
+import (
+	"strings"
+	"testing"
+
+	"pestle/checker"
+	"pestle/faults"
+	"pestle/history"
+)
+
+func TestTheTimelineOfAClusterSaysWhoLedAndWhoTookOver(t *testing.T) {
+	c := newBrokerCase("kafka", nil)
+	leads := func(at int64, broker string) {
+		c.add(at, history.Event{Src: "harness", Ev: history.Note, What: history.NoteLeader, Target: broker})
+	}
+	leads(1, "broker-3")
+	leads(2, "broker-1")
+	c.send(3, quoted).ack(3, quoted).outage(4, faults.Kill)
+	leads(6, "broker-2")
+	leads(7, "broker-2")
+	run, verdict := c.fails(checker.NoDataLoss, lossOf(quoted))
+	story, _ := NewStory(run, verdict, c.events)
+	text := strings.Join(story.Lines(), "\n")
+	if story.Steps[0].Text != "broker-1 is the leader" || strings.Count(text, "broker-2 is seen to have taken over from broker-1") != 1 || strings.Contains(text, "broker-3") {
+		t.Errorf("the timeline is:\n%s", text)
+	}
+}
