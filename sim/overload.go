@@ -222,7 +222,7 @@ func (r *overloadRun) observeBrokers() {
 		for group := range r.groups() {
 			v := b.core.View(group)
 			n.Replicas = append(n.Replicas, overload.Replica{
-				Term: v.Term, Applied: v.Applied, Leads: v.Leads, Stands: v.Vote == b.number, Partial: !v.Whole,
+				Term: v.Term, Applied: b.core.AppliedInStep(group), Leads: v.Leads, Stands: v.Vote == b.number, Partial: !v.Whole,
 				Returns: handsOver && r.preferredLeader(group) == b.number,
 			})
 		}

@@ -76,6 +76,9 @@ func (c *Core) View(group uint32) GroupView {
 // not. It returns 0 while a snapshot, a membership change or the next journal file may hold the group up.
 func (c *Core) Applicable(group uint32) uint64 { return c.consensus.Applicable(group) }
 
+// AppliedInStep returns the last applied entry of a group, but none beyond the oldest append that waits for its sync.
+func (c *Core) AppliedInStep(group uint32) uint64 { return c.consensus.AppliedInStep(group) }
+
 // Voters returns the voters of a group according to this node. The caller must not modify
 // the slice.
 func (c *Core) Voters(group uint32) []uint64 { return c.consensus.Replicas[group].Log.Conf.Voters }

@@ -69,3 +69,14 @@ func (c *Consensus) Applicable(group uint32) uint64 {
 	}
 	return min(s.Group.Status().Commit, s.Log.Last())
 }
+
+// AppliedInStep returns the last applied entry of a group, but none beyond the oldest append that waits for
+// its sync. It falls behind the other nodes if the disk does.
+func (c *Consensus) AppliedInStep(group uint32) uint64 {
+	s := c.Replicas[group]
+	oldest := slices.IndexFunc(c.unsynced, func(h unsynced) bool { return h.replica == s })
+	if oldest < 0 {
+		return s.Applied
+	}
+	return min(s.Applied, c.unsynced[oldest].upTo)
+}

@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// A node lags if it has not applied an entry that a majority had applied lagAfter ago.
+	// A node lags if it has not applied an entry that a majority had applied lagAfter ago. Entries that it has
+	// applied ahead of its disk do not count.
 	lagAfter = 500 * millisecond
 	// lagLingers is the time for which a node may still be treated as lagging after it has caught up.
 	lagLingers = 2 * second
