@@ -93,6 +93,9 @@ func (s *System) ObserveTopics(ctx context.Context, n systems.Node, topic string
 	if err != nil {
 		return seen, err
 	}
+	if len(seen.Topics) == 0 { // no default or policy makes a queue durable
+		seen.Unseen = cmp.Or(seen.Unseen, "the brokers have no queue yet, and the application that declares one decides whether it is durable")
+	}
 	probe, err := s.probeDefaults(ctx, n, queueOf(topic, "probe"))
 	if hasCode(err, amqp091.AccessRefused) {
 		seen.Unseen = cmp.Or(seen.Unseen, "the account may not declare a queue that shows the defaults")
