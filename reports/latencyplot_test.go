@@ -44,5 +44,5 @@ func TestThePlotsLinkToAnEpisodeThatHasItsOutage(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantParts(t, string(content), `<a href="#episode-1" aria-label="episode 1: a kill`, "the longest wait for an ack was",
-		`That is <a href="#episode-1">`, `<a href="#fault-1"><small>faults`)
+		`The longest outage was in <a href="#episode-1">`, `<a href="#fault-1"><small>faults`)
 }
