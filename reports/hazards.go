@@ -27,6 +27,26 @@ func (list Hazards) with(status checker.HazardStatus) Hazards {
 // Untested returns the hazards that Tested does not name.
 func (list Hazards) Untested() Hazards { return list.with(checker.HazardUntested) }
 
+// Unreached returns the hazards that the scenario aims at, but that no run has tested, if some hazard is blamed
+// for a violation. A failed run can end early, so more seeds may not reach them either.
+func (list Hazards) Unreached() Hazards {
+	if failures := list.Failures(); len(failures.Failed)+len(failures.Suspected) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(list.Untested(), func(h checker.Hazard) bool { return h.Needs != checker.NeedsSeeds || h.Limit != "" })
+}
+
+// Has reports whether the list has the hazard with a name.
+func (list Hazards) Has(name string) bool { return slices.Contains(list.names(), name) }
+
+// WhyUnreached returns the reason for the hazards of Unreached, or "" if there are none.
+func (list Hazards) WhyUnreached() string {
+	if len(list.Unreached()) == 0 {
+		return ""
+	}
+	return "A failed run can end before it reaches every hazard. Fix the failure before you run more seeds."
+}
+
 // Failures returns the names of the failed and of the suspected hazards.
 func (list Hazards) Failures() (failures HazardFailures) {
 	failures.Add(HazardFailures{Failed: list.with(checker.HazardFailed).names(), Suspected: list.with(checker.HazardSuspected).names()})
@@ -118,6 +138,7 @@ type HazardRow struct {
 
 // Rows returns the rows of a page's table.
 func (list Hazards) Rows() (rows []HazardRow) {
+	unreached := list.Unreached()
 	for _, h := range list {
 		row := HazardRow{Hazard: hazards.Find(h.Name), Status: h.Status, Result: string(h.Status)}
 		switch h.Status {
@@ -129,7 +150,7 @@ func (list Hazards) Rows() (rows []HazardRow) {
 			row.Outcome, row.Result = Passed, "tested "+format.Counted(h.Count, "time")
 		default:
 			row.Result, row.Advice = "not tested", Obstacle(h)
-			if ways := waysToTest(h); ways != "" {
+			if ways := waysToTest(h); ways != "" && !unreached.Has(h.Name) {
 				row.Advice = strings.TrimSpace(row.Advice + " To test it, " + ways + ".")
 			}
 		}

@@ -84,7 +84,7 @@ func (g *evaluator) checkHazards(t Target, of []part) {
 	}
 	isViolated := len(g.openViolations(of)) > 0
 	var tested, exempt []string
-	var untested reports.Hazards
+	var untested, unreached reports.Hazards
 	for _, h := range hazards {
 		switch {
 		case isViolated && h.Status == checker.HazardFailed:
@@ -98,9 +98,14 @@ func (g *evaluator) checkHazards(t Target, of []part) {
 		case !t.requires(h):
 		case h.Tested:
 			tested = append(tested, h.Name)
+		case isViolated && !t.accepts(h) && hazards.Unreached().Has(h.Name):
+			unreached = append(unreached, h)
 		default:
 			untested = append(untested, h)
 		}
+	}
+	if len(unreached) > 0 {
+		g.addResult(ruleHazard, reports.Inconclusive, t.At, t.Kind+" hazards not reached", "", "%s. %s", unreached.Names(), hazards.WhyUnreached())
 	}
 	g.reportUntested(t, untested, of)
 	if len(tested) > 0 || len(hazards) == 0 {

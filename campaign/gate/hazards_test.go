@@ -150,3 +150,17 @@ func TestASimulatedControlProvesNothingAboutRealProcesses(t *testing.T) {
 		}
 	}
 }
+
+func TestHazardsThatFailedRunsDidNotReachHaveOneReason(t *testing.T) {
+	failed := violating(2, causesOf(checker.NoDataLoss)[0])
+	for i := range failed {
+		failed[i].Hazards = []checker.Hazard{crashTested, {Name: "lease-expiry", Needs: checker.NeedsSeeds}, {Name: "graceful-stop", Needs: checker.NeedsSeeds}}
+		failed[i].Violations[0].Explanation = &reports.Explanation{HazardFailures: reports.HazardFailures{Failed: []string{"node-crash"}}}
+	}
+	var page bytes.Buffer
+	must(t, HTML(&page, decided(t, targetWith("seeds: 1"), today, campaignOf(failed)), func(string) string { return "" }))
+	text := page.String()
+	if strings.Contains(text, "No run showed") || strings.Contains(text, "To test it, run more seeds") || !strings.Contains(text, "hazards not reached") {
+		t.Errorf("the page is:\n%s", text)
+	}
+}

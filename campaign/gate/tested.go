@@ -109,10 +109,15 @@ func (d Decision) untested() (all subject.Subject) {
 // notTested returns the hazards that were not tested, and then the other gaps.
 func (d Decision) notTested() (gaps []subject.Gap) {
 	for _, t := range d.Hazards {
+		unreached := t.Hazards.Unreached()
 		for _, h := range t.Hazards.Untested() {
-			g := reports.HazardGap(h)
-			g.Name = d.qualify(t.Kind, g.Name)
-			gaps = append(gaps, g)
+			if g := reports.HazardGap(h); !unreached.Has(h.Name) {
+				g.Name = d.qualify(t.Kind, g.Name)
+				gaps = append(gaps, g)
+			}
+		}
+		if len(unreached) > 0 {
+			gaps = append(gaps, gap.New(gap.Hazard, d.qualify(t.Kind, unreached.Names()), t.Hazards.WhyUnreached()))
 		}
 	}
 	for _, g := range d.untested().Gaps {

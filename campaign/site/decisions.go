@@ -16,6 +16,7 @@ import (
 
 	"pestle/campaign/archive"
 	"pestle/campaign/gate"
+	"pestle/campaign/result"
 	"pestle/internal/document"
 	"pestle/reports"
 )
@@ -92,12 +93,24 @@ func (s *Site) decision(w http.ResponseWriter, id string) {
 		return
 	}
 	var content bytes.Buffer
-	err := gate.HTML(&content, list[i].Decision, func(dir string) string {
-		report := filepath.Join(filepath.Base(dir), reports.ReportName)
-		if _, err := os.Stat(filepath.Join(s.folder, report)); err != nil {
-			return ""
-		}
-		return report
-	})
+	err := gate.HTML(&content, list[i].Decision, func(dir string) string { return s.reportOf(list[i].Decision, dir) })
 	servePage(w, content.Bytes(), err)
+}
+
+// reportOf returns the path of the page of a campaign that a decision has judged, or of one of its runs. It returns ""
+// if there is none, or if the directory has other runs by now.
+func (s *Site) reportOf(d gate.Decision, dir string) string {
+	for _, judged := range d.Campaigns {
+		inside, err := filepath.Rel(judged.Dir, dir)
+		if err != nil || !filepath.IsLocal(inside) {
+			continue
+		}
+		name := filepath.Base(judged.Dir)
+		now, _ := result.Read(filepath.Join(s.folder, name)) // a campaign without a summary is another one
+		report := filepath.Join(name, inside, reports.ReportName)
+		if _, err := os.Stat(filepath.Join(s.folder, report)); err == nil && now.Newest == judged.Newest {
+			return report
+		}
+	}
+	return ""
 }

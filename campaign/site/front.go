@@ -19,6 +19,7 @@ import (
 	"pestle/internal/format"
 	"pestle/reports"
 	"pestle/reports/page"
+	"pestle/reports/subject"
 )
 
 // Limits on the lists in the page. The folder and "pestle history" have the full data.
@@ -147,6 +148,9 @@ func (s *Site) front(w http.ResponseWriter) {
 	v.addError(err)
 	for _, l := range lines {
 		trend := line{Line: l, Bars: bars(l.Parts), Size: format.Counted(l.Runs, "run") + " in " + format.Counted(int64(l.Campaigns), "campaign")}
+		if l.Repeats > 0 {
+			trend.Size += "; not counted: " + format.Counted(l.Repeats, "repeated run")
+		}
 		for _, f := range l.Findings[:min(len(l.Findings), maxFindings)] {
 			one := trendFinding{Finding: f}
 			if _, err := os.Stat(filepath.Join(s.folder, f.Last, reports.ReportName)); err == nil && !f.LastIsGone {
@@ -241,6 +245,9 @@ func (v *front) campaign(dir, name string, changed, now time.Time) {
 			c.Scenarios += ", "
 		}
 		c.Scenarios += s.Name + " in " + s.World
+	}
+	for _, setting := range id.Settings {
+		c.Scenarios += " --set " + subject.HideSecret(setting)
 	}
 	worst := reports.Passed
 	for _, r := range records {

@@ -8,6 +8,7 @@ import (
 
 	"pestle/campaign/result"
 	"pestle/faults"
+	"pestle/reports"
 )
 
 // episodeTable shows which combinations the episodes of a scenario have tested. A row is an impairment
@@ -18,6 +19,31 @@ type episodeTable struct {
 	Combinations int
 	Blows        []blowColumns
 	Rows         []episodeRow
+	Suspects     []suspectedEpisode
+}
+
+// suspectedEpisode is the episode that most likely caused a finding in one run.
+type suspectedEpisode struct {
+	reports.NamedSuspect
+	Seed     uint64
+	Dir      string // of the run; "" if it was not kept
+	Property string
+}
+
+func suspectedEpisodes(c result.Campaign, scenario string) (list []suspectedEpisode) {
+	for _, f := range c.Findings {
+		for _, e := range []result.Example{f.First, f.Shortest} {
+			suspects := e.Explanation.Likeliest()
+			if e.Scenario != scenario || len(suspects) == 0 || suspects[0].Episode == 0 {
+				continue
+			}
+			isListed := func(s suspectedEpisode) bool { return s.Seed == e.Seed && s.Episode == suspects[0].Episode }
+			if !slices.ContainsFunc(list, isListed) {
+				list = append(list, suspectedEpisode{suspects[0], e.Seed, e.Dir, f.Property})
+			}
+		}
+	}
+	return list
 }
 
 // blowColumns is a blow with the states that it has met.
@@ -46,8 +72,10 @@ func episodeTables(c result.Campaign) (tables []episodeTable) {
 		onBrokers := slices.DeleteFunc(slices.Clone(s.Episodes), func(e result.EpisodeCount) bool {
 			return e.Victim == faults.VictimConsumer || e.Victim == faults.VictimMember
 		})
-		if len(onBrokers) > 0 {
-			tables = append(tables, newEpisodeTable(s.Name, onBrokers))
+		table := newEpisodeTable(s.Name, onBrokers)
+		table.Suspects = suspectedEpisodes(c, s.Name)
+		if len(onBrokers)+len(table.Suspects) > 0 {
+			tables = append(tables, table)
 		}
 	}
 	return tables

@@ -25,3 +25,15 @@ func TestTheTableOfEpisodesHasOnlyWhatConclusiveRunsTested(t *testing.T) {
 		t.Errorf("the cell has %q, want AL", got)
 	}
 }
+
+func TestASimulatedFailureHasItsEpisodeListedAndItsRunLinked(t *testing.T) {
+	x := &reports.Explanation{Suspects: []reports.NamedSuspect{{Suspect: reports.Suspect{Episode: 7, Fault: 30}, Text: "episode 7: a kill"}}}
+	example := result.Example{Scenario: "s", Seed: 2, Dir: "runs/s-2", Explanation: x}
+	c := result.Campaign{Scenarios: []result.Scenario{{Name: "s"}}, Findings: []result.Finding{{First: example, Shortest: example}}}
+	if tables := episodeTables(c); len(tables) != 1 || len(tables[0].Suspects) != 1 || tables[0].Suspects[0].Anchor() != "episode-7" {
+		t.Errorf("the tables are %+v", tables)
+	}
+	if saved, other := savedDir(c, result.Record{Scenario: "s", Seed: 2}), savedDir(c, result.Record{Scenario: "s", Seed: 3}); saved != "runs/s-2" || other != "" {
+		t.Errorf("the directories are %q and %q", saved, other)
+	}
+}

@@ -43,6 +43,7 @@ func runTables(dir string, c result.Campaign) (tables []runTable) {
 				continue
 			}
 			row := runRow{Seed: r.Seed, Outcome: r.Outcome}
+			r.Dir = cmp.Or(r.Dir, savedDir(c, r))
 			switch {
 			case hasPage(dir, r):
 				row.Dir = r.Dir
@@ -63,6 +64,18 @@ func runTables(dir string, c result.Campaign) (tables []runTable) {
 		}
 	}
 	return tables
+}
+
+// savedDir returns the directory of a simulated run that was saved as the example of a finding, or "".
+func savedDir(c result.Campaign, r result.Record) string {
+	for _, f := range c.Findings {
+		for _, e := range []result.Example{f.First, f.Shortest} {
+			if e.Scenario == r.Scenario && e.Seed == r.Seed && e.Dir != "" {
+				return e.Dir
+			}
+		}
+	}
+	return ""
 }
 
 func hasPage(dir string, r result.Record) bool {
