@@ -242,6 +242,10 @@ func fromHere(dir string) string {
 func commands(dir string, run Run, found []finding) (list []fact) {
 	if run.Smallest != nil {
 		list = append(list, fact{"Replay the smallest failing run", run.Smallest.Command})
+		isSimulated := worlds.IsSimulated(run.World) || run.Simulation != nil
+		if ids := run.Smallest.Story.IDs; isSimulated && len(ids) > 0 {
+			list = append(list, fact{"Trace its message", run.Smallest.Command + " --message " + format.Quoted(ids[0])})
+		}
 	} else if run.Simulation.showsFailure() && run.Simulation.Smallest != "" {
 		list = append(list, fact{"Replay the smallest failing run", page.ReplayCommand(filepath.Join(dir, run.Simulation.Smallest))})
 	}

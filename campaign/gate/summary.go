@@ -88,7 +88,10 @@ func addTested(s *reports.Screen, d Decision) {
 		}
 		gaps = append(gaps, g.Name)
 	}
-	warnings := slices.Concat(d.warnings(), campaignWarnings(d), []string{d.untested().Caveat()})
+	warnings := append(d.warnings(), d.untested().Caveat())
+	for _, text := range campaignWarnings(d) {
+		warnings = append(warnings, strings.TrimPrefix(text, "Warning: "))
+	}
 	s.List(fact, "ran", 1, ran)
 	s.Prose(fact, "tested", strings.Join(hazards, "; "))
 	s.Names(reports.Always, "not tested", gaps)
@@ -102,7 +105,7 @@ func addSteps(s *reports.Screen, open []Result) {
 	s.Verbatim(reports.Wanted, "timeline", worst.Report)
 	s.Prose(reports.IfRoom, "hint", reports.CaveatOf(worst.Next))
 	if worst.Waiver != "" {
-		s.Block(reports.Useful, format.UpperFirst(waiverLabel)+":\n  "+format.Printable(worst.Waiver)+"\n")
+		s.Block(reports.Wanted, format.UpperFirst(waiverLabel)+":\n  "+format.Printable(worst.Waiver)+"\n")
 	}
 	s.Verbatim(reports.Always, "next", worst.Next)
 	s.Verbatim(reports.Wanted, "or", worst.acceptance())

@@ -13,7 +13,7 @@ import (
 func TestSweepCatchesOnlyABrokerThatAcknowledgesBeforeItWrites(t *testing.T) {
 	testsize.Large(t)
 	for durability, want := range map[string]string{
-		"fsync":  "8 passed, ",
+		"fsync":  "only 8 of ",
 		"memory": "Pestle loses acknowledged messages",
 	} {
 		dir := filepath.Join(t.TempDir(), "sweep")

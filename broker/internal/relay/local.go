@@ -48,7 +48,7 @@ type waitingRecord struct {
 	isGone     bool  // it has left the tap's queue
 }
 
-func (x *record) isReference() bool { return x.verb == verbMessage && len(x.stored) == 0 }
+func (r *record) isReference() bool { return r.verb == verbMessage && len(r.stored) == 0 }
 
 // isRevoked reports whether a record is a message that the leader takes back.
 func (t *tap) isRevoked(x *record) bool { return x.verb == verbMessage && x.round != t.round }

@@ -85,7 +85,9 @@ func (b *broker) enter(ctx context.Context, stage run.MemoryStage) error {
 
 // applySetting also sets the limit if a call without an answer may have changed it.
 func (b *broker) applySetting(ctx context.Context, wanted limits) error {
-	if wanted.setting == b.set.setting && wanted.setting == b.latest.Limit {
+	wasSet := wanted.setting == b.set.setting
+	isInForce := wanted.setting == b.latest.Limit
+	if wasSet && isInForce {
 		return nil
 	}
 	if err := b.System.SetMemoryLimit(ctx, b.node, wanted.setting); err != nil {
