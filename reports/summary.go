@@ -138,9 +138,12 @@ func (s *summary) describeFailure() string {
 		sentence = s.run.Diagnosis.Sentence
 	case small != nil:
 		sentence = small.Story.What
-	default:
-		sentence = cmp.Or(s.run.What, format.UpperFirst(describeFailures(s.verdict))+".")
+	case s.run.Client.MayExplain(slug):
+		sentence = s.run.What
+	default: // a saved run does not record its sentence
+		sentence = cmp.Or(s.run.What, DescribeHarm(slug, v.Code))
 	}
+	sentence = cmp.Or(sentence, format.UpperFirst(describeFailures(s.verdict))+".")
 	if small := s.smallest(); small != nil && small.Worth { // it goes on to the loss that the violation allows
 		return sentence
 	}
