@@ -166,7 +166,7 @@ func (s *summary) addOverview() {
 		s.addTimeline(shortTimeline)
 	}
 	service := s.serviceSections()
-	s.Block(Useful, service.Steps)
+	s.Block(Wanted, service.Steps)
 	if slug, _, _ := Subject(s.verdict); slug == checker.ApplicationProgress { // otherwise the timeline has the lines that matter
 		s.Block(Wanted, service.Logs)
 	}
@@ -254,7 +254,9 @@ func (s *summary) addNotTested(classes []string) {
 	if s.failedBeforeTheCheckForLoss() && len(names) > 0 {
 		names = []string{"the remaining hazards, because " + endedBeforeTheCheck}
 	}
-	names = append(names, classes...)
+	if s.outcome != Failed { // the gaps name the same in other words, and a failure needs the room
+		names = append(names, classes...)
+	}
 	gaps := slices.Concat(s.run.notTested(s.verdict), s.service.Gaps())
 	for _, o := range s.run.Omissions {
 		gaps = append(gaps, o.Gap())
