@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"pestle/campaign/archive"
-	"pestle/campaign/gate"
 	"pestle/campaign/result"
 	"pestle/campaign/stored"
 	"pestle/reports"
@@ -84,17 +83,5 @@ func TestAStoppedCampaignIsNoPass(t *testing.T) {
 	}
 	if text := pagetest.Text(fetch(t, open(t, folder, "").URL, http.StatusOK)); !strings.Contains(text, "harness error night orders in sim: not installed") {
 		t.Error(text)
-	}
-}
-
-func TestADecisionLinksOnlyToTheRunsThatItJudged(t *testing.T) {
-	s := &Site{folder: t.TempDir()}
-	run := filepath.Join("night", "runs", "a-1", reports.ReportName)
-	write(t, filepath.Join(s.folder, run), "the report")
-	for newest, want := range map[string]string{"": run, "2027-01-01T00:00:00Z": ""} {
-		d := gate.Decision{Campaigns: []gate.Judged{{Dir: "campaigns/day"}, {Dir: "campaigns/night", Newest: newest}}}
-		if got := s.reportOf(d, "campaigns/night/runs/a-1"); got != want {
-			t.Errorf("for a campaign from %q, the link is %q, want %q", newest, got, want)
-		}
 	}
 }

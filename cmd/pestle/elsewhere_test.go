@@ -70,7 +70,7 @@ func TestAFailureRepeatsAtAnotherPathForAnotherUser(t *testing.T) {
 	ci.want(1, "ci", "pestle campaign service/app.yaml --seeds 1 --out campaigns/all", "")
 	ci.want(0, "ci", "pestle pack campaigns/all --out ../finding.tar.gz", "")
 	const gate = "pestle gate --policy gate.yaml campaigns/all 2>/dev/null"
-	decision := ci.want(1, "ci", gate, "next       pestle replay campaigns/all/runs/app-1")
+	decision := ci.want(1, "ci", gate, "next pestle replay campaigns/all/runs/app-1")
 
 	ci.want(0, "", "chmod -R a+rX ci finding.tar.gz && mv ci artifact", "")
 	developer.want(0, "", "mkdir -p laptop unrelated && cp -r artifact laptop/shop && rm -rf laptop/shop/campaigns/history.db", "")
