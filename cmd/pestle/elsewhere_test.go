@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -75,7 +76,9 @@ func TestAFailureRepeatsAtAnotherPathForAnotherUser(t *testing.T) {
 	ci.want(0, "", "chmod -R a+rX ci finding.tar.gz && mv ci artifact", "")
 	developer.want(0, "", "mkdir -p laptop unrelated && cp -r artifact laptop/shop && rm -rf laptop/shop/campaigns/history.db", "")
 	ci.want(0, "", "rm -r artifact", "")
-	if moved := developer.want(1, "laptop/shop", gate, ""); moved != decision {
+	otherPython := regexp.MustCompile(`(?m)^warning .* on this machine program python3 changed\.\n`) // root may have its own
+	moved := otherPython.ReplaceAllString(developer.want(1, "laptop/shop", gate, ""), "")
+	if moved != decision {
 		t.Errorf("the gate says:\n%s\nbut it said:\n%s", moved, decision)
 	}
 	developer.want(1, "laptop/shop", "pestle replay campaigns/all/runs/app-1", "no-lost-effects")
