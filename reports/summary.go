@@ -172,7 +172,7 @@ func (s *summary) addOverview() {
 	}
 	s.Names(Wanted, "violated", violatedProperties(s.verdict))
 	if f := s.run.shownFigures(); f != nil {
-		s.Prose(Wanted, "messages", f.DescribeMessages())
+		s.Prose(Always, "messages", f.DescribeMessages())
 		s.Prose(IfRoom, "outage", f.DescribeLongestWait())
 	}
 	s.addBrokerViewOfPossibleLoss()

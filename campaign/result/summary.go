@@ -165,14 +165,14 @@ func (s *printout) addOverview() {
 			warnings = append(warnings, f.Load.Warning())
 		}
 	}
-	s.List(reports.Wanted, "ran", 1, ran)
 	if sum := figures.Sum(measured); sum != nil {
-		s.Prose(reports.Wanted, "messages", sum.DescribeMessages())
+		s.Prose(reports.Always, "messages", sum.DescribeMessages())
 	}
+	s.List(reports.Wanted, "ran", 1, ran)
 	s.Prose(reports.Wanted, "tested", c.describeTested())
 	s.Names(reports.Always, "not tested", untested)
 	warnings = slices.DeleteFunc(append(c.warningsAboutRuns(), warnings...), func(text string) bool { return text == "" })
-	s.List(caveat, "warning", 2, warnings)
+	s.List(caveat, "warning", 1, warnings)
 	s.Prose(caveat, "assumes", strings.Join(slices.Compact(slices.Sorted(slices.Values(assumes))), "; "))
 }
 
