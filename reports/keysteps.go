@@ -13,7 +13,7 @@ func keySteps(steps []Step, room int, culprits ...string) []Step {
 		start = len(steps) - 1
 	}
 	distance := func(i int) int {
-		if i < start { // what came before the send matters less than anything after it
+		if i < start { // steps before the send rank below all later ones
 			return len(steps) + start - i
 		}
 		return i - start

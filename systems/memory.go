@@ -19,6 +19,6 @@ type Memory struct {
 	Messages    int64 // the number in the topic, from which nothing but an eviction removes any
 
 	Setting string // the name of the setting that has the limit
-	AtLimit string // what the node does there, as a clause without a subject
+	AtLimit string // the behaviour at the limit, such as "refuses publishes"
 	Remedy  string // a sentence that says how to keep it below its container's limit
 }

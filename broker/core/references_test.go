@@ -83,7 +83,7 @@ func TestFollowerReadsTheIndexPagesOfABacklog(t *testing.T) {
 }
 
 func TestLeaderSendsWhatAFollowerCannotRead(t *testing.T) {
-	for name, spoil := range map[string]func(*rig){
+	for name, breakNode := range map[string]func(*rig){
 		"reads that hang": func(r *rig) { r.slowReads = true },
 		"reads that fail": func(r *rig) { r.badRead = func(uint64, int64, []byte) bool { return true } },
 		"one damaged message": func(r *rig) {
@@ -97,7 +97,7 @@ func TestLeaderSendsWhatAFollowerCannotRead(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newBacklogRigs(t, step.Config{}, 20, 100)
-			spoil(c.nodes[c.follower])
+			breakNode(c.nodes[c.follower])
 			c.wantBacklog(c.client(c.follower, "a", 100))
 		})
 	}

@@ -212,7 +212,7 @@
 // run.
 //
 // As a message ages, the node keeps less of it in memory. Each item has the message's location,
-// what is kept, and its size in bytes:
+// the data that stays in memory, and its size in bytes:
 //
 //   - the newest 16 MiB (--cache-bytes): the body and its slot: position, size, checksum, log time
 //     and due time; the body's size + 96.
