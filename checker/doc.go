@@ -60,8 +60,8 @@
 //
 //   - Pestle finds the leader of another system by polling once a second. If it cannot see the
 //     leader, the hazard partition needs a cut around each broker in turn.
-//   - It lists the connections of your own client twice a second, and misses a shorter one, or one
-//     through your own proxy.
+//   - It lists the connections of a client program twice a second, and misses a shorter one, or one
+//     through the program's own proxy.
 //   - It cannot always tell that a topic or channel has vanished. It misses a group of Kafka or
 //     RabbitMQ streams, and anything that a client has created again. The lost messages still
 //     count.
@@ -93,12 +93,10 @@
 // if a broker has waited for a CPU for at least 10 s and a quarter of the run. It also says so if
 // one of its own steps times out under a load average of 4 for each CPU.
 //
-// If a broker or a client lacked CPU for most of the time, the result depends on what was missed:
-//
-//   - a deadline, even with its extension: The property is inconclusive.
-//   - a message's timeout, so that it was delivered again: delivery-guarantee is inconclusive.
-//   - a policy's recovery or latency, or the scenario's rate: The gate exits with 3, and names the
-//     CPU.
+// If a broker or a client lacked CPU for most of the time, a missed deadline makes its property
+// inconclusive, and a redelivery after a timeout makes delivery-guarantee inconclusive. If the run
+// missed a policy's recovery or latency, or the scenario's rate, the gate exits with 3 and names
+// the CPU.
 //
 // A process that spins or hangs does not lack CPU. While the brokers serve nobody, the time that
 // they take from each other does not count either, apart from their first start. Nor does the wait
@@ -122,8 +120,7 @@
 //
 // The bound is phases.recovery, plus the lease, the time to send 64 messages, and the time that the
 // system's default timeouts need to give up a broker. That is 20 s for NATS, 30 s for Kafka and
-// Redis, and 75 s for RabbitMQ. pestle plan shows the sum. If your timeouts are longer, raise
-// phases.recovery.
+// Redis, and 75 s for RabbitMQ.
 //
 // The brokers serve again when every process is ready, every producer has a new acknowledgement,
 // and every channel has a new delivery. No episode starts before that. If the brokers are ready but
@@ -134,8 +131,8 @@
 // no longer has it, and otherwise drain. The run skips its remaining episodes, because another
 // restart could hide the defect.
 //
-// The channel kept is the exception. Its backlog waits through many restarts, so a loss that shows
-// only there can have several episodes as suspects.
+// The channel "kept" is the exception. Its backlog waits through many restarts, so a loss that
+// shows only there can have several episodes as suspects.
 //
 // A failed run ends when no majority of the brokers is left, or when they serve nobody for 90 s
 // beyond their deadline. A broker is given up when it is 90 s late, or has exited in five starts in
@@ -143,6 +140,8 @@
 // for 8 s ends early if a read of the topic proves a loss.
 //
 // # Reading each replica
+//
+// Each system has its own way to list the messages of a replica:
 //
 //   - Kafka: A fetch from each broker in the ISR.
 //   - NATS: Each replica becomes the stream's leader in turn.
@@ -152,7 +151,7 @@
 //   - Pestle: GET /channel/peek on each node.
 //
 // Only the last backlog is read on a NATS stream that removes finished messages. The same holds
-// where _unread would disturb the test: on an existing cluster, beyond 50,000 messages or 64 MiB,
-// with a bound on memory or storage, with the feature operators, or if RabbitMQ's nodes or queues
-// are changed.
+// where the channel "_unread", which keeps the messages for this check, would disturb the test: on
+// an existing cluster, beyond 50,000 messages or 64 MiB, with a bound on memory or storage, with
+// the feature "operators", or if RabbitMQ's nodes or queues are changed.
 package checker

@@ -82,13 +82,14 @@
 //
 // # Further limits of a project's copy
 //
-// Your services reach each other's published ports at host.docker.internal. Network faults miss
+// The services reach each other's published ports at host.docker.internal. Network faults miss
 // those connections, and port ranges are not relayed.
 //
-// Other services keep running, and no job runs again. A broker usually keeps its address. One that
-// shares its network with another service keeps its host name too, which the result notes.
+// A redeploy replaces only the brokers. Other services keep running, and no job runs again. A
+// broker usually keeps its address. One that shares its network with another service keeps its host
+// name too, which the result notes.
 //
-//   - compose.prepare runs before your services start, so it cannot call them. It bypasses the
+//   - compose.prepare runs before the services start, so it cannot call them. It bypasses the
 //     image's entry point, and keeps only what it writes to a store or a volume.
 //   - The first effect must come within three minutes, or phases.warm_up.within.
 //   - Pestle restarts the brokers, the application and the targets of faults, whatever their
@@ -96,7 +97,7 @@
 //     has its session.
 //   - Brokers and stores get separate copies of a bound file that other services share. A service
 //     with its own copy loses read_only and a tmpfs above that file. pre_stop hooks do not run.
-//   - Whatever a health check's retries says, Pestle waits 110 s for one service under test, at
+//   - However many retries a health check allows, Pestle waits 110 s for one service under test, at
 //     most 280 s for several, and at least five minutes for a dependency. It drops an inherited
 //     check that still fails after a minute, unless another service waits for it.
 //   - Idle time is skipped only on amd64 and arm64, and not while a command runs in a container or
@@ -106,9 +107,9 @@
 //
 // With faults: standard, each service starts under Pestle's tracer:
 //
-//   - Your program keeps its user and capabilities, but gets no_new_privs, so sudo fails. The
-//     tracer and health checks also get SYS_PTRACE, KILL and DAC_OVERRIDE.
-//   - Your program's process id is usually 128, and not 1.
+//   - The program keeps its user and capabilities, but gets no_new_privs, so sudo fails. The tracer
+//     and health checks also get SYS_PTRACE, KILL and DAC_OVERRIDE.
+//   - The program's process id is usually 128, and not 1.
 //   - The tracer counts against pids_limit and mem_limit. If the kernel forbids it to pass the stop
 //     signal on, the run has no verdict.
 //   - If a service does not start that way, the run starts again in real time, and traces only the

@@ -51,27 +51,29 @@
 //
 // # Faults at a file operation
 //
-// Each item has a kind, the operations that it can fail, and its effect:
+// These kinds make the call itself fail:
 //
-//   - file-error: all; the call fails once, with EMFILE for an open and otherwise with EIO.
-//   - disk-read-error: open, read; the same.
-//   - fsync-error: sync, sync-dir; the same. The data stays unsynced, and a later sync can save it.
-//   - disk-write-short: write; the call writes half of its data, and the next write to the file
-//     fails with ENOSPC.
-//   - disk-full: create, write, allocate; the call fails with ENOSPC, as do all three operations
-//     until the fault ends. That includes overwrites.
+//   - file-error fails any operation once, with EMFILE for an open and otherwise with EIO.
+//   - disk-read-error does the same for open and read.
+//   - fsync-error does the same for sync and sync-dir. The data stays unsynced, and a later sync
+//     can save it.
+//   - disk-write-short lets a write store half of its data, and fails the next write to the file
+//     with ENOSPC.
+//   - disk-full fails create, write or allocate with ENOSPC, and then all three until the fault
+//     ends. That includes overwrites.
 //
-// A line that waits for a file operation cannot have after.delay or aim, or be an operation; put
-// those on a second line with after.fault. The broker runs under ptrace, which slows it and denies
-// it io_uring. Reads and writes through mapped memory are not seen. Other worlds, images and
-// existing clusters refuse such a line, unless it has a chance.
+// A line that waits for a file operation cannot have after.delay or aim, or be an operation such as
+// upgrade. The broker runs under ptrace, which slows it and denies it io_uring. Reads and writes
+// through mapped memory are not seen. Other worlds, images and existing clusters refuse such a
+// line, unless it has a chance.
 //
 // Calls count from the start of the chaos phase until the first group. For a line with a group,
 // only the calls of brokers that have started during that group count, which aims the fault at a
 // recovery. If the fault cannot start at the chosen call, Pestle tries the next one.
 //
-// The value {messages} works as the files of the disk faults that have that parameter, and as the
-// pattern of any file operation but sync-dir. A full disk then still reports free space.
+// The value {messages} stands for the files that hold messages. It works in the parameter "files"
+// of a disk fault, and as the pattern of any file operation but sync-dir. A full disk then still
+// reports free space.
 //
 // Pestle finds these files by their content: a message as it is, in hex or in base64, or data that
 // looks compressed or encrypted. It searches a file's first 256 MiB. A file with other random data,
@@ -79,8 +81,9 @@
 //
 // # Network faults
 //
-// corrupt affects only the traffic between brokers, because NSQ's protocol has no checksums. TCP
-// shows duplicated and reordered packets only as delay, but in sim they reach the broker's code.
+// The kind corrupt affects only the traffic between brokers, because NSQ's protocol has no
+// checksums. TCP shows duplicated and reordered packets only as delay, but in sim they reach the
+// broker's code.
 //
 // After a partition, cut, silence or jam of 30 s or more, Pestle waits up to two minutes for TCP's
 // next retransmission before it checks progress. Its own broker gets no such allowance.
@@ -96,13 +99,13 @@
 //   - Clusters have one to five voters, and a run starts at most 16 new brokers. Only an operation
 //     can name a new broker, as in {kind: remove, target: broker-4}.
 //
-// Afterwards, every broker must list the right topics, and every replica must catch up. The
-// property admin-calls gives each call and each check 60 seconds without a fault. A refusal that
-// the system documents is no violation.
+// After an administrative fault, every broker must list the right topics, and every replica must
+// catch up. The property admin-calls gives each call and each check 60 seconds without a fault. A
+// refusal that the system documents is no violation.
 //
 // A call that may move leaders excuses redeliveries, refused sends and a lack of progress, but
 // never a lost message. While set-replicas has reduced the replicas, faults that can destroy data
-// are skipped. Kills are not, so do not combine them with a single replica that is kept in memory.
+// are skipped. Kills are not, although they destroy a single replica that is kept in memory.
 //
 //det:ring0
 package faults

@@ -20,8 +20,10 @@
 //
 // # Defects that the episodes can miss
 //
-//   - One that a large backlog causes and a restart repairs, because such a backlog always meets a
-//     restart.
+// docs/limits.md has the main ones. These are the others:
+//
+//   - A defect that a large backlog causes and a restart repairs, because such a backlog always
+//     meets a restart.
 //   - A delayed message that gets stuck, if a later restart frees it before it is due.
 //   - A failed sync that is tried again, if the broker exits at the failed sync of another file. A
 //     sweep fails each sync by itself.
@@ -30,10 +32,10 @@
 //
 // A seed of a cluster begins with repairs of a stale broker, and at most five of its episodes
 // restart all brokers. Hazards share such a restart, so a loss in it can name several. Consecutive
-// seeds take turns with the variants, such as the ways in which a connection breaks, so run at
-// least four. While a majority is down, each producer has one message open at a time.
+// seeds take turns with the variants, such as the ways in which a connection breaks, so the default
+// gate requires four. While a majority is down, each producer has one message open at a time.
 //
-// Beyond the rules in the manual, a hazard counts only under these conditions:
+// Beyond the rules in docs/reference/checks.md, a hazard counts only under these conditions:
 //
 //   - power-loss, cluster-power-loss: The acknowledgement is at most 5 s old, because a file system
 //     saves older writes without a sync. Messages must be on that disk.

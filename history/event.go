@@ -46,32 +46,31 @@
 //
 // # Further rules of the format
 //
-// In an attempt, the what "extra" says that Pestle made the producer exceed its rate.
+// In an attempt, the value "extra" of the key "what" says that Pestle made the producer exceed its
+// rate.
 //
-// A line without what gets its cause from text when it is read. A first word in capitals, other
-// than EOF, is an error code. A fail is an abort if its text is aborted, starts with not committed,
-// or contains both transaction and abort.
+// A line without "what" gets its cause from "text" when it is read. A first word in capitals, other
+// than EOF, is an error code. A fail is an abort if its text is "aborted", starts with "not
+// committed", or contains both "transaction" and "abort".
 //
 // A channel must receive all messages of a batch or none, even if it was created meanwhile or the
 // batch was never acknowledged. If no line has a batch number, messages that one producer attempted
 // at the same t, and that were acknowledged at the same t, count as a batch, if they have a sum.
-// Record the attempts of a batch together, in the order of their counters: where those of two
-// requests alternate, a partial delivery can go unnoticed.
+// Where the attempts of two requests alternate, a partial delivery can go unnoticed.
 //
 // If positions have the form <partition>/<offset>, batches are checked only in a file with
 // transactions: one that has a note about a transaction, or a fail with the cause aborted or
 // aborted-by-target. Each numbered batch is then a transaction, and must also keep its order within
 // a partition.
 //
-// A consumer of such a log must read forward and skip nothing. Write an assigned note whenever it
-// starts, seeks or is rebalanced, and a requeue for a message that it must read again, as after an
-// abort. A channel without assigned notes is checked only between faults, and only if each
-// partition has one consumer, every delivery has attempts 1, and no send is deferred.
+// A consumer of such a log must read forward and skip nothing. It goes back only after an
+// "assigned" note or a requeue. A channel without "assigned" notes is checked only between faults,
+// and only if each partition has one consumer, every delivery has attempts 1, and no send is
+// deferred.
 //
-// Use the same pos for one copy in acks, deliveries and notes, because all are compared. A position
-// of a topic must never hold two messages. Outside a log, a position may be reused after the topic
-// was deleted or a fault destroyed stored data. Such a position is compared with at least the last
-// 65,536 others.
+// The positions in acks, deliveries and notes are all compared. A position of a topic must never
+// hold two messages. Outside a log, a position may be reused after the topic was deleted or a fault
+// destroyed stored data. Such a position is compared with at least the last 65,536 others.
 //
 // Pestle's own clients have two further causes of a failed send:
 //
@@ -79,17 +78,16 @@
 //   - not-waited-for: The producer sends the message again on purpose, before it has taken the
 //     answer.
 //
-// Its runs also write these notes, which are listed with their keys:
+// Pestle's runs also write these notes, whose keys are in parentheses:
 //
-//   - postponed: id; Pestle keeps back the message's retry on purpose. That time is no latency.
-//   - finish-pending, finish-taken: id, topic, channel, pos, attempts; the system is slow to answer
-//     a finish, and has then answered it. Until then, the message may time out and come again.
-//   - met-messages: target, ref; a failed write or sync has reached a file that holds messages. It
-//     follows a fault event with the text has met no file that holds messages; without that text,
+//   - postponed (id): Pestle keeps back the message's retry on purpose. That time is no latency.
+//   - finish-pending, finish-taken (id, topic, channel, pos, attempts): The system is slow to
+//     answer a finish, and has then answered it. Until then, the message may time out and come
+//     again.
+//   - met-messages (target, ref): A failed write or sync has reached a file that holds messages. It
+//     follows a fault event with the text "has met no file that holds messages". Without that text,
 //     the fault met one at once.
-//   - memory-limited, memory-full: target; the setup has the limit on the broker's memory that text
-//     describes, and the broker has reached it.
-//   - evicted: target, topic; the broker has deleted the topic to free memory. That explains a
+//   - evicted (target, topic): The broker has deleted the topic to free memory. That explains a
 //     loss, and does not excuse it.
 //   - fresh-consumers: The drain is over, and all consumers are started again. Without a count of
 //     the backlog, messages are lost only if a channel then gets a new message, but no missing one.

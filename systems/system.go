@@ -66,35 +66,35 @@
 //
 // # The acknowledgements that Pestle's clients use
 //
-// Each item has what a producer waits for, how a consumer acknowledges, and whether
-// confirmed-finish is checked:
+//   - On ActiveMQ, a producer waits for the outcome "accepted" of a durable message. A consumer's
+//     acknowledgement is not confirmed, and Pestle uses no transactions.
+//   - On beanstalkd, a producer waits for INSERTED, and a consumer for DELETED.
+//   - On NATS, a producer sends a message ID for deduplication, and waits for the stream's ack. A
+//     consumer waits for the server's answer (a double ack).
+//   - On NSQ, a producer waits for OK. The protocol has no answer to a finish.
+//   - On RabbitMQ, a producer waits for the publisher confirm of a mandatory, persistent message. A
+//     consumer's acknowledgement is not confirmed, and Pestle uses no transactions.
+//   - On RabbitMQ's streams, a producer waits for a publisher confirm, and a consumer stores its
+//     offset.
+//   - On Redis, a producer calls WAIT, or WAITAOF with appendfsync: waitaof. A consumer waits for
+//     the answer to XACK.
 //
-//   - activemq: the outcome accepted for a durable message; is not confirmed; Pestle uses no
-//     transactions; no.
-//   - beanstalkd: INSERTED; waits for DELETED; with binlog: always.
-//   - nats: the stream's ack, with a message ID for deduplication; waits for the server's answer
-//     (double ack); with double_ack: final and several replicas.
-//   - nsq: OK; has no answer in the protocol; no.
-//   - rabbitmq: a publisher confirm for a mandatory, persistent message; is not confirmed; Pestle
-//     uses no transactions; no.
-//   - rabbitmq-stream: a publisher confirm; is a stored offset; no.
-//   - redis: WAIT, or WAITAOF with appendfsync: waitaof; waits for the answer to XACK; on one
-//     server with appendfsync: always.
+// Of these systems, confirmed-finish is checked only on beanstalkd with binlog: always, on NATS
+// with double_ack: final and several replicas, and on one Redis server with appendfsync: always.
 //
 // A NATS plan that reduces the replicas to one and then kills that server needs double_ack:
 // received.
 //
 // # Shortened timeouts and lowered thresholds
 //
-// Each item has a setting, Pestle's value, and the vendor's:
-//
-//   - Kafka: broker.session.timeout.ms; 3 s; 9 s.
-//   - Kafka: broker.heartbeat.interval.ms; 0.5 s; 2 s.
-//   - Kafka: group.initial.rebalance.delay.ms; 0; 3 s.
-//   - Kafka: group.min.session.timeout.ms; 1 s; 6 s.
-//   - RabbitMQ: quorum_tick_interval; 0.5 s; 5 s.
-//   - RabbitMQ: stream_sac_disconnected_timeout; 3 s; 60 s.
-//   - RabbitMQ: dead_letter_worker_publisher_confirm_timeout; 5 s; 3 min.
+//	system    setting                                       Pestle  vendor
+//	Kafka     broker.session.timeout.ms                     3 s     9 s
+//	Kafka     broker.heartbeat.interval.ms                  0.5 s   2 s
+//	Kafka     group.initial.rebalance.delay.ms              0       3 s
+//	Kafka     group.min.session.timeout.ms                  1 s     6 s
+//	RabbitMQ  quorum_tick_interval                          0.5 s   5 s
+//	RabbitMQ  stream_sac_disconnected_timeout               3 s     60 s
+//	RabbitMQ  dead_letter_worker_publisher_confirm_timeout  5 s     3 min
 //
 // Kafka's setting timeouts: default restores the first two. With group_protocol: consumer or share,
 // that protocol's sessions and heartbeats are shorter too. RabbitMQ also has its three timers with
@@ -102,18 +102,19 @@
 //
 // Kafka's topics for offsets and transactions have 4 partitions instead of 50, and its log cleaner
 // has a buffer of 8 MiB. Its JVM uses only the quick compiler, and does not verify classes. An
-// image gets those flags in JDK_JAVA_OPTIONS, unless you name a configuration file. So a run's
-// latencies say little about a tuned Kafka.
+// image gets those flags in JDK_JAVA_OPTIONS, unless the scenario names a configuration file. So a
+// run's latencies say little about a tuned Kafka.
 //
 // On a cluster that Pestle configures alone, the even seeds of faults: hazards lower the
 // thresholds, so that a replica that falls behind may need a snapshot. Kafka and RabbitMQ's queues
 // get thresholds: low, also on an image. Pestle's broker gets a log, journal files and a cache of
-// 256 KiB, except on an image. To prevent that, set thresholds or target.knobs yourself. The gate
-// counts all seeds as one configuration. Kafka still keeps every message of a partition, and NATS
-// has no option for the length of its Raft log.
+// 256 KiB, except on an image. A scenario that sets thresholds or target.knobs keeps its values.
+// The gate counts all seeds as one configuration. Kafka still keeps every message of a partition,
+// and NATS has no option for the length of its Raft log.
 //
 // NATS has no option for its block size. Pestle gets small blocks by setting max_msgs to 2⁶², which
-// works on 2.10.29 and 2.15.4. On another release, check the count of segment-rolled.
+// works on 2.10.29 and 2.15.4. The counter segment-rolled shows whether it works on another
+// release.
 package systems
 
 import (

@@ -23,8 +23,8 @@
 //
 // A variable is PESTLE_ and the flag's name or key in capitals, with underscores. Lists are
 // separated by commas. An empty variable counts as not set. These variables configure the servers
-// (broker, lookupd and admin), so give each server its own environment. They do not apply to
-// commands such as pestle topic or pestle broker restore.
+// (broker, lookupd and admin). They do not apply to commands such as pestle topic or pestle broker
+// restore.
 //
 //   - An unknown PESTLE_* variable causes a warning that suggests the nearest name.
 //   - The variables of Pestle's other commands, such as PESTLE_TOKEN, are ignored without a
@@ -38,7 +38,7 @@
 // --print-config does not open ports, the data directory, certificates or the access file.
 //
 // The output is a valid configuration file, with the defaults as comments. The user, password and
-// query of a URL are replaced by xxxxx; restore them before you use the file.
+// query of a URL are replaced by xxxxx.
 //
 // # Logs and SIGHUP
 //
@@ -79,9 +79,9 @@
 // that has the ID of a member or a removed node waits or is quarantined.
 //
 // Founders of a new cluster must have exactly the same --cluster entries, --cluster-number and
-// --data-groups. Otherwise they do not form a cluster, and log peer has a different --cluster or
-// peer has a different --data-groups with both values. /healthz and pestle cluster status name the
-// flag too.
+// --data-groups. Otherwise they do not form a cluster, and log "peer has a different --cluster" or
+// "peer has a different --data-groups" with both values. /healthz and pestle cluster status name
+// the flag too.
 //
 // # TLS
 //
@@ -110,9 +110,9 @@
 // expired certificate or a removed authority closes them. Removing a node from the cluster does
 // not invalidate its certificate.
 //
-//   - pestle_tls_certificate_expiry_timestamp_seconds has the labels use (client or peer) and kind
-//     (certificate, intermediate or ca). An authority that signs only clients' certificates is not
-//     tracked beside a longer-lived one.
+// pestle_tls_certificate_expiry_timestamp_seconds has the labels use (client or peer) and kind
+// (certificate, intermediate or ca). An authority that signs only clients' certificates is not
+// tracked beside a longer-lived one.
 //
 // Only a connection is compressed: messages are stored and replicated as they were published.
 //
@@ -129,14 +129,12 @@
 // pending or failed) and, when done, members.
 //
 // A new node first copies all data as a learner, without a vote, so a node that is slow or never
-// starts does not affect the majority. pestle cluster status shows its progress. To cancel an
-// addition, remove the node. Leadership spreads to a new node about three seconds after it is
-// added. Give clients its address, unless they discover it.
+// starts does not affect the majority. pestle cluster status shows its progress. Leadership spreads
+// to a new node about three seconds after it is added.
 //
-// A node can always restart with the flags that it had before a change, including --join. Still,
-// put the full member list into every node's --cluster for its next start, above all on a node
-// that began as a single broker. If that node loses its data while it lists only itself, it starts
-// as a new single broker, and accepts messages for a moment until another node contacts it and it
+// A node can always restart with the flags that it had before a change, including --join. But if a
+// node that began as a single broker loses its data while it lists only itself, it starts as a new
+// single broker, and accepts messages for a moment until another node contacts it and it
 // quarantines itself.
 //
 // A removed node goes into quarantine. A cluster can shrink down to one node, which then starts
@@ -148,10 +146,9 @@
 // members.
 //
 // During a replacement, a cluster of three has four voters for a short time, including the lost
-// node, and needs three of them. If the new node cannot start, replace it in turn, or cancel. If
-// --cluster holds host names, a change of IP address needs no action. pestle cluster
-// transfer-leader moves leadership for only three seconds, after which it returns to the group's
-// preferred node.
+// node, and needs three of them. If --cluster holds host names, a change of IP address needs no
+// action. pestle cluster transfer-leader moves leadership for only three seconds, after which it
+// returns to the group's preferred node.
 //
 // # Several clusters
 //
@@ -210,7 +207,7 @@
 // At level 3:
 //
 //   - If a node fails while it creates a channel with a start position, the channel may exist
-//     without that position; use a seek.
+//     without that position.
 //   - A delayed message that is finished is retained by max_age from its publish, not from its due
 //     time.
 //   - On a topic without channels, messages behind a delayed one wait until that one expires.

@@ -67,31 +67,33 @@
 //
 // Pestle's requirements come from four published descriptions of message queues: Antithesis's
 // catalog of reliability properties, a CSP model of NSQ, a formal model of publish/subscribe, and
-// the design of MortarMQ, another replicated broker. Pestle's tests cover them, except for these.
+// the design of MortarMQ, another replicated broker. Pestle's tests cover them, except where the
+// broker differs:
 //
-//   - Each partition has one owner: That holds for ordered channels. The consumers of other
-//     channels share a partition.
-//   - A consumer's credit returns in batches: Each answer returns its own credit.
-//   - A silent client is disconnected after 1.5 heartbeat intervals: It takes two, as in NSQ.
-//   - A snapshot after 8,192 records or 64 MiB bounds the replay at a restart: Each journal file
-//     starts with a checkpoint instead.
-//   - Scheduling uses only the monotonic clock: The wall clock measures a restart's downtime.
+//   - Only an ordered channel gives each partition one owner. The consumers of other channels share
+//     a partition.
+//   - Each answer returns its own credit to the consumer. Credit does not return in batches.
+//   - A silent client is disconnected after two heartbeat intervals, as in NSQ, and not after 1.5.
+//   - Each journal file starts with a checkpoint, which bounds the replay at a restart. No snapshot
+//     is taken after 8,192 records or 64 MiB.
+//   - Scheduling does not use only the monotonic clock: the wall clock measures a restart's
+//     downtime.
 //
 // # Fixed limits
 //
-// Each item here and in the next section has a limit, and what happens at it:
+// docs/broker/limits.md has the limits that operators and clients usually meet. These are the
+// others:
 //
-//   - Command line: 16 KiB; the connection is closed.
-//   - Attempt count: 65,535; the count stays at the limit, and delivery continues.
-//   - Messages in one response of /log: 64, or 1 MiB; the response is shorter than requested.
-//   - Messages in one response of /channel/peek: 1,000, or about 8 MiB; the response says where to
-//     continue.
-//   - Topics file of pestle topic apply: 1 MiB; the file is refused.
-//   - Requeued messages of a channel without a policy: none; each adds about 12 bytes to every
-//     checkpoint.
-//   - JSON body of a policy or redrive: 16 KiB; HTTP 413 BODY_TOO_BIG.
-//   - Dead letters of one channel and partition that are being moved: 128, or 1 MiB; the others
-//     wait in the channel.
+//   - A command line has at most 16 KiB. A longer one closes the connection.
+//   - The attempt count stays at 65,535, and delivery continues.
+//   - A response of /log has at most 64 messages or 1 MiB. One of /channel/peek has at most 1,000
+//     or about 8 MiB, and says where to continue.
+//   - pestle topic apply refuses a file above 1 MiB.
+//   - A channel without a policy can have any number of requeued messages. Each adds about 12 bytes
+//     to every checkpoint.
+//   - The JSON body of a policy or a redrive has at most 16 KiB, or it gets HTTP 413 BODY_TOO_BIG.
+//   - A channel moves at most 128 dead letters or 1 MiB of one partition at a time. The others wait
+//     in the channel.
 //
 // A dead letter is about 300 bytes larger than its original, and may exceed --max-msg-size by that
 // much.
@@ -100,59 +102,54 @@
 // start of every journal file, and a slow node can lose its leadership while it writes many MB of
 // them.
 //
-// The links between the nodes must carry one copy of the message for each follower within the
-// shortest timeout: for 64 MiB and three nodes, that takes 1 Gbit/s. A node needs about 15 times
-// the message's size in memory while it handles it. A message above 9 MiB gets a journal file that
-// is 16 MiB larger than the message, and is refused like any publish on a full disk if that file
-// cannot be created.
+// The links between the nodes must carry one copy of the largest message for each follower within
+// the shortest timeout: for 64 MiB and three nodes, that takes 1 Gbit/s. A node needs about 15
+// times the message's size in memory while it handles it. A message above 9 MiB gets a journal file
+// that is 16 MiB larger than the message, and is refused like any publish on a full disk if that
+// file cannot be created.
 //
 // # Limits on memory
 //
-//   - Partly received commands and HTTP bodies over 16 KiB: 64 MiB, or four times the larger size
-//     flag if that is more; further large inputs wait in their sockets. While any waits, a client
-//     that sends less than 64 KiB a second gets an error (HTTP 503 TOO_SLOW), and its message is
-//     not stored.
-//   - Publishes that are not answered yet: 64 MiB; the node stops reading from clients.
-//   - Uncommitted entries of one Raft group: 64 MiB, plus the entry that crosses the limit; further
-//     proposals wait, for at most the 5 seconds of their request.
-//   - Entries that a node has submitted to one Raft group and not yet applied: What the group
-//     commits in 0.4 s, or in a longer time if links or syncs are slow. In a cluster, it is at most
-//     4 MiB, plus the entry that crosses the limit; the node's further publishes wait, and may be
-//     refused as busy.
-//   - Deliveries, finishes and requeues of one channel that wait for an uncommitted entry: 20,000;
-//     the channel delivers nothing until that entry is committed.
-//   - Entries that a leader keeps for a follower: 8 MiB for each group, and 32 MiB more while the
+//   - Partly received commands and HTTP bodies over 16 KiB take at most 64 MiB, or four times the
+//     larger of --max-msg-size and --max-body-size if that is more. Further large inputs wait in
+//     their sockets. While any waits, a client that sends less than 64 KiB a second gets an error
+//     (HTTP 503 TOO_SLOW), and its message is not stored.
+//   - The node stops reading from clients while 64 MiB of publishes are unanswered, or while 64 MiB
+//     wait for a sync.
+//   - A Raft group has at most 64 MiB of uncommitted entries, plus the entry that crosses the
+//     limit. Further proposals wait, for at most the 5 seconds of their request.
+//   - The entries that a node has submitted to a group and not yet applied are limited to what the
+//     group commits in 0.4 s, or in a longer time if links or syncs are slow. In a cluster, that is
+//     at most 4 MiB, plus the entry that crosses the limit. The node's further publishes wait, and
+//     may be refused as busy.
+//   - When 20,000 deliveries, finishes and requeues of a channel wait for an uncommitted entry, the
+//     channel delivers nothing until that entry is committed.
+//   - For its followers, a leader keeps 8 MiB of each group's entries, 32 MiB more while the
 //     follower responds, and always those of the last 0.1 s. If that is not enough for a snapshot,
-//     the size of the group's state is added; the follower gets a snapshot, and answers its pending
-//     publishes with QUORUM_LOST.
-//   - Received frames of one peer that are not processed yet: 16 MiB, or one frame; the node stops
-//     reading from that peer.
-//   - Commands that wait for a SUB or for unread output: the larger size flag, plus 64 KiB; the
-//     connection is closed.
-//   - Data that waits for a sync: 64 MiB; the node stops reading from clients.
-//   - Output that a client has not read: 64 KiB plus one message; 832 KiB plus one message if other
-//     nodes or several partitions deliver to it, whatever their number; the client gets no more
-//     messages. At 1 MiB its commands wait too. A node keeps one copy of a message of 16 KiB or
+//     the size of the group's state is added. A follower that needs older entries gets a snapshot,
+//     and answers its pending publishes with QUORUM_LOST.
+//   - The node stops reading from a peer while 16 MiB of its frames, or one larger frame, are not
+//     processed yet.
+//   - A connection is closed if its commands that wait for a SUB or for unread output exceed the
+//     larger size flag by 64 KiB.
+//   - A client gets no more messages while its unread output has 64 KiB plus one message. The limit
+//     is 832 KiB plus one message if other nodes or several partitions deliver to it, whatever
+//     their number. At 1 MiB its commands wait too. A node keeps one copy of a message of 16 KiB or
 //     more for all its connections.
-//   - Further output of consumers that read and finish messages quickly, including what is read
-//     ahead for them: 960 KiB for each, and 16 MiB for all together; the others keep the limit
-//     above. A consumer's share returns once it has slowed down and has read its output, or is
-//     disconnected.
-//   - Messages that a follower reads from its own journal for its consumers: 16 MiB; the leader
-//     sends the others.
-//   - Journal files that are read ahead: 16 MiB, for up to a second after their last use; the
-//     others are read through the kernel's cache. Up to 12 MiB of buffers stay for later reads.
-//   - Idempotency keys of a topic with a window: max_keys times about 100 bytes, and 35 bytes at
-//     the start of each journal file; the topic forgets its oldest keys.
-//   - Idempotency keys from the last 30 s, of the topics without a window: 1,048,576 for each data
-//     group, and twice that after a burst; the group takes 35,000 new keys a second. The others get
-//     REFUSED, with busy in the text, unless their partition has less than an equal share. Add
-//     partitions, or set a window.
-//   - Large buffers that wait for reuse: 12 MiB, for up to a second; the oldest are freed.
-//   - Garbage, unless GOGC is set: 24 MiB, or what a small heap lacks to 80 MiB, plus 8 KiB for
-//     each TCP connection. An idle connection itself takes about 4 KiB; the garbage collector runs.
-//   - Cached message bodies (--cache-bytes). Until its delivery, one of 1 KiB or more counts with
-//     its whole entry: 16 MiB; bodies are read from disk.
+//   - Consumers that read and finish messages quickly get 960 KiB more each, and 16 MiB together,
+//     including what is read ahead for them. A consumer's share returns once it has slowed down and
+//     has read its output, or is disconnected.
+//   - A topic with a deduplication window keeps max_keys idempotency keys, and then forgets the
+//     oldest. Each takes about 100 bytes, and 35 bytes at the start of each journal file.
+//   - For the topics without a window, each data group keeps 1,048,576 keys from the last 30 s, and
+//     twice that after a burst. The group then takes 35,000 new keys a second. The others get
+//     REFUSED, with "busy" in the text, unless their partition has less than an equal share.
+//   - Up to 12 MiB of large buffers wait for reuse, for up to a second. The oldest are freed first.
+//   - Unless GOGC is set, the garbage collector runs after 24 MiB of garbage, or after what a small
+//     heap lacks to 80 MiB, plus 8 KiB for each TCP connection. An idle connection itself takes
+//     about 4 KiB.
+//   - The cache of message bodies has 16 MiB, or --cache-bytes, and other bodies are read from
+//     disk. Until its delivery, a body of 1 KiB or more counts with its whole entry.
 //
 // # The layers
 //

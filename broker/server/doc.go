@@ -66,13 +66,15 @@
 //
 // # Limits of connections
 //
-//   - Connections above that limit, while they are answered: 16 for TCP, and 16 for HTTP and HTTPS
-//     together; the oldest is closed.
-//   - Time for an HTTP client's headers, whole request and idle connection: 10 seconds, 1 minute
-//     and 2 minutes; the connection is closed.
-//   - Incomplete handshakes on the peer port: 8, each for 5 seconds; the oldest is closed.
-//   - Open journal files: 16; the least recently used file is closed, and reopened on demand.
-//   - A handshake may take 10 seconds, and counts against --max-connections meanwhile.
+//   - Beyond --max-connections, the node answers at most 16 further TCP connections at a time, and
+//     16 of HTTP and HTTPS together. It closes the oldest to make room.
+//   - An HTTP client has 10 s for its headers and 1 minute for its whole request. An idle
+//     connection is closed after 2 minutes.
+//   - The peer port allows 8 incomplete handshakes, each for 5 s. It closes the oldest to make
+//     room.
+//   - At most 16 journal files are open. The least recently used one is closed, and reopened on
+//     demand.
+//   - A client's TLS handshake may take 10 s, and counts against --max-connections meanwhile.
 //   - A connection may send one IDENTIFY that adds TLS or compression, and nothing more until its
 //     response. Otherwise it gets E_IDENTIFY_FAILED or is closed, and that input is never executed.
 //   - --max-msg-size and --max-body-size apply to the expanded bytes, and compressed input takes no

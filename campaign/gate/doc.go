@@ -25,9 +25,9 @@
 //
 // # How recovery and latency are measured
 //
-// recovery limits the longest outage of any run. latency limits each run's p99 of the messages that
-// met a fault or the recovery from it. Both leave out the time in which nobody could have served
-// the producer:
+// A policy's recovery limits the longest outage of any run, and its latency limits each run's p99
+// of the messages that met a fault or the recovery from it. Both leave out the time in which nobody
+// could have served the producer:
 //
 //   - No majority of the brokers was up, unimpaired and connected. A broker is up from the moment
 //     that Pestle starts or resumes it, so a slow restart counts. A clock that jumps or drifts is
@@ -40,12 +40,12 @@
 // served.
 //
 // A latency begins when the message was due, and leaves out the time for which Pestle held the
-// producer back on purpose. A producer that waits for pending messages misses further ones. Each
-// counts as if it had been sent with the next one that was.
+// producer back on purpose. A producer that has workload.producers.pending messages open misses
+// further ones. Each counts as if it had been sent with the next one that was.
 //
 // By default, a producer retries until phases.recovery has passed after the last fault, or half of
-// phases.drain if that is less, so a sound broker abandons nothing. If you set workload.send.tries,
-// a message that was given up is slower than every limit, unless all its tries fell into the time
+// phases.drain if that is less, so a sound broker abandons nothing. With workload.send.tries, a
+// message that was given up is slower than every limit, unless all its tries fell into the time
 // that is left out.
 //
 // If a broker or a client lacked CPU for much of a time that exceeds a limit, the gate exits with
@@ -53,9 +53,9 @@
 //
 // The faults of an episode count together, and so do faults that begin before the system has
 // recovered from an earlier one. If an episode kills the leader and then another broker, its
-// outages count only for any. So does the wait of a channel whose own consumer had a fault. If
-// one-broker has no other channel, that wait is its upper bound, and above the limit the gate exits
-// with 3. The gate is red if no run measured a scope that has a limit.
+// outages count only for the scope "any". So does the wait of a channel whose own consumer had a
+// fault. If the scope "one-broker" has no other channel, that wait is its upper bound, and above
+// the limit the gate exits with 3. The gate is red if no run measured a scope that has a limit.
 //
 // In a mapping, recovery also limits the time for which a channel delivers nothing, although it has
 // messages and a healthy consumer asks for them. A consumer does not ask while it has in_flight
@@ -64,43 +64,43 @@
 // The gate prints the worst time of each scope. A run has its own on its page, and under
 // figures.timings in verdict.json.
 //
-// A producer makes up for late timers, by up to a second. It skips the messages that become due
-// while pending others wait for an acknowledgement, so set pending well above the rate times the
-// latency. The time for which Pestle holds a producer back does not count. Sweeps and tests of a
-// service have no such gap.
+// A producer makes up for late timers, by up to a second. The time for which Pestle holds it back
+// does not count against its rate. Sweeps and tests of a service never have the gap missed-rate.
 //
 // # Old, repeated and incomplete campaigns
 //
 // An inconclusive run counts towards no minimum, control or exception. If it exceeded the policy's
 // limit on recovery or latency, the gate exits with 3.
 //
-//   - The newest conclusive run of a campaign is older than max_age_days: red.
-//   - Only some runs are older, repeat a deterministic run of another campaign, or are left from an
-//     earlier command with other seeds: those runs count towards no minimum; their violations still
-//     count.
-//   - A campaign has no finished run, even if it was interrupted: red.
-//   - A scenario has no finished run, or only old ones: not enough evidence.
-//   - The subject differs or has changed: red, or not enough evidence.
-//   - The campaigns, controls apart, are from different versions or commits of Pestle: red.
-//   - They are from different binaries, and nothing shows that the source differed: a warning.
-//   - Two simulated campaigns have the same scenario, settings and seeds: red.
-//   - A campaign was interrupted, or a shard is missing or did not run all its seeds: not enough
-//     evidence.
-//   - A sweep has no result for some trials, apart from those of files.skip: not enough evidence.
-//   - The shards of a campaign differ in the binary or the scenario's file: not enough evidence.
-//   - Another campaign without shards was stopped by --budget: checked with the runs that it has.
-//   - A run was cut off by --budget, a signal, a crash or a harness error: listed, and checked as
-//     far as it got; its violations count.
-//   - A run had a harness error, or was inconclusive for lack of CPU: repeated when the campaign
-//     resumes; the earlier attempt is listed.
+// The gate is red if:
+//
+//   - a campaign has no finished run, even if it was interrupted, or its newest conclusive run is
+//     older than max_age_days;
+//   - the campaigns of one system have different subjects;
+//   - the campaigns, controls apart, are from different versions or commits of Pestle;
+//   - two simulated campaigns have the same scenario, settings and seeds.
+//
+// It has not enough evidence if:
+//
+//   - a scenario has no finished run, or only old ones;
+//   - the subject has changed since the campaign;
+//   - a campaign was interrupted, or a shard is missing or did not run all its seeds;
+//   - a sweep has no result for some trials, apart from those of files.skip;
+//   - the shards of a campaign differ in the binary or the scenario's file.
+//
+// Different binaries only cause a warning if nothing shows that their source differed. A campaign
+// without shards that --budget stopped is checked with the runs that it has.
+//
+// A run counts towards no minimum if it is too old, repeats a deterministic run of another
+// campaign, or is left from an earlier command with other seeds. Its violations still count. So do
+// those of a run that --budget, a signal, a crash or a harness error cut off, which is listed and
+// checked as far as it got. A run that had a harness error, or was inconclusive for lack of CPU, is
+// repeated when the campaign resumes, and the earlier attempt is listed.
 //
 // # Promises without evidence
 //
-// If a promised cell of a service's table is inconclusive, so is the run. One such run makes the
-// gate exit with 3, whatever max_inconclusive says. To release without that evidence, accept the
-// gap that the gate names, as in accept: [long-waits].
-//
-// A run that lacks nothing else then counts as passed, and the gate reports a waiver. This needs
-// the campaign's whole directory. A run in which an input may be lost stays inconclusive, and
-// counts towards max_inconclusive.
+// If a promised cell of a service's table is inconclusive, so is the run, and the gate exits with 3
+// whatever max_inconclusive says. If the policy accepts that gap, a run that lacks nothing else
+// counts as passed, and the gate reports a waiver. This needs the campaign's whole directory. A run
+// in which an input may be lost stays inconclusive, and counts towards max_inconclusive.
 package gate

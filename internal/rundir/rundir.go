@@ -4,15 +4,15 @@
 // # The smaller files
 //
 //   - history.incomplete: Left by a simulated run that was cut off while its history was saved.
-//     Such a history is not checked; replay the run.
+//     Such a history is not checked.
 //   - vm.json: The vm world only: what the guest read. It has the version and sha256 of qemu and of
 //     the kernel, boot_sha256, the job and the files.
 //   - log-times.ndjson: Real processes only: when each broker's log grew. The first line has the
 //     history's clock (t) and the wall clock (wall); the others have t, log and size.
 //   - simulation.json: Only after a failure of Pestle's broker with real processes: what the
 //     simulator showed. It has the result (same-failure, other-failure, no-failure or unsupported),
-//     a sentence, the number of runs, and the scheduler seed (noise) with which the plan fails.
-//     smallest is the relative path of the shrunk run.
+//     a sentence, the number of runs, and the scheduler seed (noise) with which the plan fails. The
+//     key "smallest" has the relative path of the shrunk run.
 //
 // A killed process can leave a torn last line in its file under history/. It records each event
 // before it acts on it, so pestle check RUN warns and checks the rest. Any other damage is reported

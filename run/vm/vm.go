@@ -13,14 +13,14 @@
 //
 // The guest sees the host's files at their usual paths, up to 1 GiB each. Its writes stay in its
 // own 3 GiB of memory, and only the run directory reaches the host. It has no network, and its date
-// starts on 1 January 2026. Of your environment, it gets at most LANG, VIRTUAL_ENV, PYENV_VERSION
-// and the variables that end in PATH, HOME or ROOT.
+// starts on 1 January 2026. Of the host's environment, it gets at most LANG, VIRTUAL_ENV,
+// PYENV_VERSION and the variables that end in PATH, HOME or ROOT.
 //
-// Any file that your own programs read can change the timing, so the same seed can give another run
-// after you add one. A replay is never affected.
+// Any file that the guest's programs read can change the timing, so the same seed can give another
+// run after one is added. A replay is never affected. Another version of QEMU may give another
+// schedule.
 //
-//   - Another version of QEMU may give another schedule.
-//   - The history is checked only after the run, so a failure does not end it early.
+// The history is checked only after the run, so a failure does not end it early.
 package vm
 
 import (

@@ -14,11 +14,10 @@
 //     only the top-level fields of a document, and ignores keys that expire within 12 hours. If it
 //     cannot pause a separate worker, it waits only 15 s for a later effect.
 //   - It leaves out outboxes, caches and a job library's own records if the work has another
-//     effect. Remove an effect that your service may skip, such as an optional notification.
+//     effect.
 //   - If the API refuses producer-1-1 as an id, init tries a UUID and an integer. {id:uuid} and
 //     {id:integer} choose one.
-//   - A status counts as done if the example ended in it, or if it is a refusal such as failed. Add
-//     your other final states to the query.
+//   - A status counts as done if the example ended in it, or if it is a refusal such as "failed".
 package learn
 
 import (

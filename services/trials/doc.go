@@ -116,8 +116,8 @@
 //
 // # Details of the standard faults
 //
-// backlogs, races and poison use only the faults of the parts that run. If the scenario forbids
-// repeats or has an invariant, Pestle also provokes duplicates.
+// The parts backlogs, races and poison use only the faults of the parts that run. If the scenario
+// forbids repeats or has an invariant, Pestle also provokes duplicates.
 //
 // Idle connections are also reset and silenced. If the socket's keepalive or timeout would end a
 // silence within the time to recover, Pestle ends it after 6 minutes at most. Otherwise the service
@@ -125,10 +125,10 @@
 //
 // A malformed input fails recovery if it still comes back after an hour and more than 26 attempts,
 // or gets 1,000 attempts. If it makes an instance exit, Pestle reports a crash loop after 25 exits,
-// so that your broker's delivery limit can remove the message first.
+// so that the broker's delivery limit can remove the message first.
 //
-// Suppose that an order is lost after both a crash and an outage from your list. Pestle cannot tell
-// which lost it, so the run fails if you promise no-loss for either.
+// Suppose that an order is lost after both a crash and an outage from a list of faults. Pestle
+// cannot tell which lost it, so the run fails if the scenario promises no-loss for either.
 //
 // The wait for a repeat ends when the queue or the pending list is empty. A held thread is released
 // when its input is delivered again. Pestle stops watching a malformed input once the broker has
@@ -137,8 +137,8 @@
 // These rules can miss a timer in the service's memory, such as a watchdog that replaces a blocked
 // handler.
 //
-// The pending list must be empty before the service starts, and its command has 20 s. If the list
-// leaves out an input that is being handled, Pestle warns and stops using it.
+// The list of application.pending must be empty before the service starts, and its command has 20
+// s. If the list leaves out an input that is being handled, Pestle warns and stops using it.
 //
 // An input that the service gives up is no loss if application.dead_letters lists it. Without that
 // key, Pestle looks for a copy of the input in a durable place that the service does not consume.
@@ -149,23 +149,21 @@
 //
 // The run is inconclusive if Pestle finds only the input's id in a place for dead letters, or
 // cannot read the place, as with a database, an existing cluster, a broker from a system file or a
-// RabbitMQ stream. Set dead_letters in those cases, and for a place with another name or with a
+// RabbitMQ stream. Those cases need dead_letters, as does a place with another name or with a
 // consumer.
 //
 // On NSQ, RabbitMQ, ActiveMQ and beanstalkd, Pestle receives the dead letters and gives them back.
 // On NSQ, it adds the channel pestle-dead-letters to a topic that has none.
 //
-// If the command prints something, Pestle waits, because the service may still repair the data. If
-// it still prints, the run fails, and the verdict keeps the first five lines. A command that keeps
-// failing or takes 20 s makes the run inconclusive. grep and diff answer with the exit code 1, so
-// run them in a shell, followed by || test $? = 1.
+// If the command of application.invariant prints something, Pestle waits, because the service may
+// still repair the data. If it still prints, the run fails, and the verdict keeps the first five
+// lines. A command that keeps failing or takes 20 s makes the run inconclusive.
 //
-// Only the first fault that breaks the invariant is blamed, and the later ones are inconclusive. To
-// test them before you have a fix, leave out the first fault's part with standard.skip.
+// Only the first fault that breaks the invariant is blamed, and the later ones are inconclusive.
 //
-// While an input is being handled, each jump ends exactly at the next timer. In a long quiet wait,
-// the service's timers of a second or less can be up to a second late. The timers of stores and
-// brokers can be up to 8 s late.
+// The clock of a run jumps over idle time. While an input is being handled, each jump ends exactly
+// at the next timer. In a long quiet wait, the service's timers of a second or less can be up to a
+// second late. The timers of stores and brokers can be up to 8 s late.
 //
 // If late timers may explain a failure, Pestle repeats the fault with punctual timers, in the run's
 // exact/ directory. If only the runs with late timers fail, it discards the result and starts again
@@ -188,8 +186,8 @@
 //     but at most eight times in a run.
 //   - A Unix socket is not silenced, and a request over TLS or HTTP/2 gets no 503.
 //   - An empty input is followed only if its id travels with it, as in a header.
-//   - The further instance of joins gets no send.http requests. If it cannot start, the verdict
-//     only warns.
+//   - The further instance of the part "joins" gets no send.http requests. If it cannot start, the
+//     verdict only warns.
 //   - Two copies of an input race only if the sender retries or the broker redelivers. Two inputs
 //     with one key race only if there are at most 256 keys.
 //   - Most outages and failed calls meet instances that have already reconnected once.
@@ -197,15 +195,15 @@
 //   - An existing cluster without commands to kill and start it only refuses connections in its
 //     outages.
 //
-// Also note:
+// These limits apply too:
 //
 //   - A held thread counts as a crash, so a promise cannot forbid only the repeats of a slow
 //     handler.
 //   - A log line or an effect has the time at which Pestle read it.
 //   - pestle shrink does not apply to standard faults.
-//   - A malformed input can stay in a queue outside the run, so empty that queue in prepare.
+//   - A malformed input can stay in a queue outside the run.
 //   - A step is shown with up to three words of its data. Pestle leaves out what looks like a
-//     login, but check a report before you share it.
+//     login.
 //
 //det:ring0
 package trials

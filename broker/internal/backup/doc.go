@@ -41,19 +41,15 @@
 // The command does not read the broker's configuration file. The new cluster has as many data
 // groups as the old one, and the same cluster number.
 //
-//   - The directory is not empty, apart from lost+found, or the backup is unusable. The command
-//     says so, and changes nothing.
-//   - The restore is interrupted while it writes, or the disk is full. The file restore-incomplete
-//     stays in the directory, and no broker starts on it. Run the command again.
-//   - A node has another backup, another --cluster, or no backup. It cannot join the others, and
-//     logs peer has a different --cluster. Empty its directory and restore the right backup. Four
-//     of five nodes that agree start without the fifth, so check the number of messages before you
-//     let clients in.
-//   - A node of the old cluster reaches a restored node. They ignore each other. If the restored
-//     node has taken over the old node's ID and address, it may go into quarantine. Stop the old
-//     cluster, empty the new directories and restore them.
-//   - One node of a running restored cluster is restored again. It goes into quarantine. Replace
-//     it.
+//   - If the directory is not empty, apart from lost+found, or the backup is unusable, the command
+//     says so and changes nothing.
+//   - If the restore is interrupted while it writes, or the disk is full, the file
+//     restore-incomplete stays in the directory. No broker starts on it until a restore succeeds.
+//   - A node with another backup, another --cluster or no backup cannot join the others, and logs
+//     "peer has a different --cluster". Four of five nodes that agree start without the fifth.
+//   - A node of the old cluster and a restored node ignore each other. If the restored node has
+//     taken over the old node's ID and address, it may go into quarantine.
+//   - A node of a running restored cluster that is restored again goes into quarantine.
 //
 // # Message IDs after a restore
 //
@@ -69,7 +65,7 @@
 // # A backup from a survivor's directory
 //
 // The backup has the usual contents, as far as they had reached the survivor. The directory may be
-// read-only. Keep it until the new cluster works.
+// read-only.
 //
 //   - The end of the survivor's log is included, although the node may not have known that it was
 //     committed. A request whose outcome was unknown may therefore have taken effect.
@@ -77,9 +73,8 @@
 //     the others, so the command prints each data group's topics and the time from which producers
 //     must send again. Messages that were finished in that time are delivered again. A consumer's
 //     result can be gone although its input is finished in another group.
-//   - If several nodes survive, repeat --data-path to get the most recent log of each group.
-//   - If the journal is damaged, --allow-unreadable skips damaged message bodies. If the command
-//     cannot open the journal at all, use salvage.
+//   - With several --data-path flags, the backup takes the most recent log of each group.
+//   - If the journal is damaged, --allow-unreadable skips damaged message bodies.
 //
 // # Cost and limits
 //

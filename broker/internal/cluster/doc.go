@@ -41,8 +41,8 @@
 //   - Cluster ID. A node drops the frames of other clusters. This is no protection against an
 //     attacker.
 //
-// A node in quarantine takes no part in Raft. The runbook lists the causes. Quarantine is
-// persistent, because otherwise a restart would let the node vote for a leader that lacks the
+// A node in quarantine takes no part in Raft. docs/broker/runbooks.md lists the causes. Quarantine
+// is persistent, because otherwise a restart would let the node vote for a leader that lacks the
 // entries that the node has lost.
 //
 // An older copy of a data directory has the right instance number. The rollback is detected only if

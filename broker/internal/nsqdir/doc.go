@@ -58,8 +58,8 @@
 //   - If a .meta.dat file is damaged: The queue is read from the start of its oldest file.
 //   - If a data file is missing, truncated or damaged: Reading continues at the next message.
 //   - If nsqd has renamed a file to .bad: It is imported only with --include-bad.
-//   - If a message exceeds the broker's --max-msg-size: It is skipped. Raise the limit and run the
-//     import again.
+//   - If a message exceeds the broker's --max-msg-size: It is skipped. A later import takes it if
+//     the limit has been raised.
 //
 // The traces of a crash of nsqd cause only a note. A queue that nsqd.dat lacks is imported if it
 // has messages. If a .meta.dat file is old or missing, the messages that were consumed after nsqd

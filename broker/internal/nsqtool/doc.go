@@ -51,7 +51,8 @@
 //     repeat the last messages. Any file error stops the command.
 //   - --sync-interval is limited to half the message timeout. A gzip file is readable up to its
 //     last sync.
-//   - After a crash, the files that were open stay in --work-dir, with finished messages.
+//   - After a crash, the files that were open stay in --work-dir, although their messages are
+//     finished.
 //   - A body that contains a newline takes several lines. Use pestle tail --json to keep such
 //     messages apart.
 package nsqtool

@@ -40,12 +40,12 @@
 //
 // # Timeouts and limits
 //
-//   - Time without a TCP acknowledgement: 4 seconds; the connection is replaced. A stalled
-//     connection is replaced sooner if the other node reconnects.
-//   - Time to connect to one IP address, and for the handshake: 500 ms each; the node tries again
-//     within 500 ms.
-//   - Time to resolve a node's host name: 15 seconds; the node tries again. If a lookup takes over
-//     500 ms, it meanwhile uses the name's previous addresses.
-//   - Unsent data for one node: 96 MiB; frames are dropped and counted in
+//   - A connection is replaced after 4 s without a TCP acknowledgement, or sooner if it is stalled
+//     and the other node reconnects.
+//   - Connecting to one IP address and the handshake have 500 ms each. After a failure, the node
+//     tries again within 500 ms.
+//   - The lookup of a host name has 15 s, and is then repeated. If it takes over 500 ms, the node
+//     meanwhile uses the name's previous addresses.
+//   - Beyond 96 MiB of unsent data for one node, frames are dropped and counted in
 //     pestle_peer_dropped_frames_total. Replication sends them again.
 package peer

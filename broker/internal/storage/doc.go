@@ -169,8 +169,8 @@
 // messages still waiting in the oldest file take less than about 3.5 MiB. Otherwise those messages
 // must be consumed or emptied too, or the disk must grow. It must also grow if a follower's
 // idempotency keys outgrow the room that it has kept. A node that lacks the last messages frees its
-// own disk only once those are finished too, or the rest of them fit into its 4 MiB, so hold the
-// producers back until every node is healthy. See the runbook.
+// own disk only once those are finished too, or the rest of them fit into its 4 MiB.
+// docs/broker/runbooks.md says what an operator does.
 //
 // A node acknowledges and delivers a message once a majority has synced it, and does not wait for
 // its own disk. That disk still delays the node's clients in these cases:
@@ -186,11 +186,10 @@
 // record that any are finished or deleted. After about 4 s it therefore adds what is left of its
 // disk to its current journal file, which can reach twice the usual size.
 //
-// Whether consuming, emptying and deleting still work depends on the messages that the node lacks:
-//
-//   - fit in the rest of its disk, plus up to 4 MiB of its current file: work, and free the disks.
-//   - do not fit: stop in the affected groups, with QUORUM_LOST or READ_ONLY_DEGRADED, until the
-//     node that is down returns or the full disk grows. No acknowledged message is lost.
+// If the messages that the node lacks fit in the rest of its disk, plus up to 4 MiB of its current
+// file, then consuming, emptying and deleting still work, and free the disks. Otherwise they stop
+// in the affected groups, with QUORUM_LOST or READ_ONLY_DEGRADED, until the node that is down
+// returns or the full disk grows. No acknowledged message is lost.
 //
 // # The layout at a glance
 //
@@ -211,14 +210,13 @@
 // takes about four times its size on disk, and each byte is written about 1.3 times in the long
 // run.
 //
-// As a message ages, the node keeps less of it in memory. Each item has the message's location,
-// the data that stays in memory, and its size in bytes:
+// As a message ages, the node keeps less of it in memory:
 //
-//   - the newest 16 MiB (--cache-bytes): the body and its slot: position, size, checksum, log time
-//     and due time; the body's size + 96.
-//   - the last two or three files: the packed slot; 6 to 10.
-//   - an older file: one segment for up to 4,096 consecutive messages of a partition in one file;
-//     about 100 per segment.
+//   - In the newest 16 MiB (--cache-bytes), it keeps the body, and 96 bytes for its slot: the
+//     position, size, checksum, log time and due time.
+//   - In the last two or three files, it keeps the packed slot, which has 6 to 10 bytes.
+//   - In an older file, it keeps one segment of about 100 bytes for up to 4,096 consecutive
+//     messages of a partition.
 //
 // The slots of a segment are stored at the start of the next file, and are read when one of its
 // messages is needed. Finishing or discarding messages reads nothing, so applying an entry never

@@ -18,7 +18,7 @@
 //
 //   - README.md: Text for an issue, with the faults, the brokers' view and the main log entries.
 //   - scenario.yaml: The shrunk scenario, or else the original one if it can be found and still
-//     gives the original plan. Files that it refers to, such as your client, are not packed.
+//     gives the original plan. Files that it refers to, such as a client program, are not packed.
 //   - report.html, verdict.json, plan.json, faults.ndjson, broker-state.json: As in the run
 //     directory.
 //   - config/: The brokers' .conf and .properties files.

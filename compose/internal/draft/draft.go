@@ -7,9 +7,8 @@
 //
 // # Which jobs a draft starts
 //
-// If your services create their topics only when they run, create them in a job, or describe them
-// under target.settings. pestle init lists a job under compose.services if it uses the brokers, and
-// one of these holds:
+// A job may create the project's topics. pestle init therefore lists a job under compose.services
+// if it uses the brokers, and one of these holds:
 //
 //   - Another service waits for its end.
 //   - Its command or script ends with a broker's tool or API, such as kafka-topics, rabbitmqadmin,

@@ -99,8 +99,7 @@
 //
 // In the default schedule, events take no time and the oldest one runs first. There is a choice
 // point before each event that an idle cluster would not have. There, a deviation may delay or drop
-// the event, or crash its node. pestle explore --list describes the scenes, and the code the
-// deviations.
+// the event, or crash its node. pestle explore --list describes the scenes.
 //
 // A schedule is written as its scene, followed by /CHOICE-KIND-NODE for each deviation. In
 // publish/2-drop-2, the frame for node 2 at the second choice point is lost.

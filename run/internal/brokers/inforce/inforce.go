@@ -5,40 +5,45 @@
 //
 // # The twin
 //
-// Each item has what the twin copies, what a result only lists, and which topics are ignored:
+// The twin is the run's own topic, with the settings of the user's topics (docs/reference/twin.md).
 //
-//   - kafka: partitions, replication factor, min.insync.replicas, unclean.leader.election.enable,
-//     flush.messages, flush.ms; retention.ms, retention.bytes, compaction; names that start with _.
-//   - nats: storage, num_replicas, retention, persist_mode, a duplicate_window under two minutes,
-//     the num_replicas of the durable consumer that has the fewest; limits on age, messages, bytes
-//     and deliveries; key-value buckets, object stores, mirrors.
-//   - rabbitmq: type, durability, number of members, version, mode, priorities, the ha- keys of the
-//     policy; limits on age, length and deliveries, x-expires, a single active consumer; exclusive
-//     and auto-delete queues, those of federation.
-//   - rabbitmq-stream: number of members; limits on age and length.
+//   - On Kafka, it copies the partitions, the replication factor, min.insync.replicas,
+//     unclean.leader.election.enable, flush.messages and flush.ms. A result only lists
+//     retention.ms, retention.bytes and compaction. Topics whose names start with _ are ignored.
+//   - On NATS, it copies storage, num_replicas, retention, persist_mode, a duplicate_window under
+//     two minutes, and the num_replicas of the durable consumer that has the fewest. A result only
+//     lists the limits on age, messages, bytes and deliveries. Key-value buckets, object stores and
+//     mirrors are ignored.
+//   - On RabbitMQ, it copies the type, durability, number of members, version, mode, priorities and
+//     the ha- keys of the policy. A result only lists the limits on age, length and deliveries,
+//     x-expires and a single active consumer. Exclusive and auto-delete queues are ignored, as are
+//     those of federation.
+//   - On RabbitMQ's streams, it copies the number of members. A result only lists the limits on age
+//     and length.
 //
 // A topic's limits drop messages on purpose, so the twin does not get them, not even from a
-// broker's default or a policy. On RabbitMQ, one of your policies may give Pestle's queues a limit
-// or the wrong mirrors. Pestle then sets a policy of its own, which needs the tag policymaker. No
-// policy can remove a limit of an operator policy, so such a limit is a setup error, unless it is
-// an age of a day or more. To see the defaults, Pestle creates and deletes one queue of RabbitMQ,
-// or one stream of NATS.
+// broker's default or a policy. On RabbitMQ, a policy may give Pestle's queues a limit or the wrong
+// mirrors. Pestle then sets a policy of its own, which needs the tag policymaker. No policy can
+// remove a limit of an operator policy, so such a limit is a setup error, unless it is an age of a
+// day or more. To see the defaults, Pestle creates and deletes one queue of RabbitMQ, or one stream
+// of NATS.
 //
 // Topics with the same properties are one kind. Consecutive seeds take the kinds in turn, and seed
 // 1 takes the most dangerous. Each result names those that it did not test. If RabbitMQ has no
 // queue yet, each policy is a kind. The twin is recorded in plan.json, and a replay uses that
-// record. So after you change a topic, run the scenario again.
+// record.
 //
-// If your topics were not seen, and target.settings does not say how they are stored, the result
-// has the gap topics-unseen. The gate then exits with 3, until the policy has accept:
-// [topics-unseen]. That happens on a NATS without streams, or if the account may not list them.
-// Without RabbitMQ's management API, Pestle asks rabbitmqctl in a project's container, and cannot
-// see the queues of an existing cluster.
+// If the user's topics were not seen, and target.settings does not say how they are stored, the
+// result has the gap topics-unseen. That happens on a NATS without streams, or if the account may
+// not list them. Without RabbitMQ's management API, Pestle asks rabbitmqctl in a project's
+// container, and cannot see the queues of an existing cluster.
 //
-//   - A topic has at most 64 partitions. A NATS work queue allows one channel and interest
-//     retention no late one, so other workloads get the nearest retention that they can use. The
-//     result names the difference.
-//   - The topics of a test of your service, and of a sweep of file operations, are no twins.
+// The twin has these limits:
+//
+//   - It has at most 64 partitions. A NATS work queue allows one channel and interest retention no
+//     late one, so other workloads get the nearest retention that they can use. The result names
+//     the difference.
+//   - The topics of a test of a service, and of a sweep of file operations, are no twins.
 //   - A plan is drawn before the twin is known. So avoid leaves out the triggers of every kind that
 //     the topic could be.
 package inforce

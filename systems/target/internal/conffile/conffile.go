@@ -14,11 +14,11 @@
 //
 //   - RabbitMQ's advanced.config and enabled_plugins are not read, and only one virtual host of
 //     load_definitions is. The tick of its quorum queues is shortened.
-//   - Each Kafka broker is also a KRaft controller. If yours are separate, their file decides
+//   - Each Kafka broker is also a KRaft controller. If the user's are separate, their file decides
 //     min.insync.replicas, default.replication.factor and unclean.leader.election.enable. A
 //     broker's file that sets one of those gives the gap topics-unseen.
 //   - Three nodes of Redis get Pestle's sentinel. NATS loses its accounts with their limits, and
-//     its encryption key. In an image, its file sees none of your environment variables.
+//     its encryption key. In an image, its file sees none of the user's environment variables.
 package conffile
 
 import (
