@@ -11,16 +11,17 @@ import (
 // rewrites it.
 func TestGeneratedPropertiesPage(t *testing.T) {
 	var b strings.Builder
-	b.WriteString("\nA broker's scenario requires these by default:\n\n| property | class | guarantee |\n|---|---|---|\n")
+	var core []string
 	others := map[Class][]string{}
 	for _, e := range Catalog() {
 		link := fmt.Sprintf("[`%s`](#%[1]s)", e.Slug)
 		if slices.Contains(Core(), e.Slug) {
-			fmt.Fprintf(&b, "| %s | %s | %s |\n", link, e.Class, sentence(t, e.Statement))
+			core = append(core, fmt.Sprintf("%s (%s)", link, e.Class))
 		} else {
 			others[e.Class] = append(others[e.Class], link)
 		}
 	}
+	fmt.Fprintf(&b, "\nBy default, a broker's scenario requires %s.\n", strings.Join(core, ", "))
 	for _, class := range []Class{Safety, Liveness} {
 		fmt.Fprintf(&b, "\nThe other %s properties are %s.\n", class, strings.Join(others[class], ", "))
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"pestle/faults"
@@ -33,9 +34,12 @@ func kindIndex() []byte {
 func kindSections() []byte {
 	const everyWorld, everyRole = "sim, process, docker, vm", "broker, producer, consumer, application, service"
 	var b bytes.Buffer
+	described := map[string]string{}
 	for _, k := range faults.Kinds() {
-		fmt.Fprintf(&b, "\n### `%s`\n\n%s. It imitates %s.\n\n", k.Kind, sentence(k.Does), k.Imitates)
-		fmt.Fprintf(&b, "Expected: %s.", k.Survives)
+		fmt.Fprintf(&b, "\n### `%s`\n\n%s. It imitates %s.", k.Kind, sentence(k.Does), k.Imitates)
+		if expected := slices.DeleteFunc(strings.Split(k.Survives, "; "), isExpectedOfAll); len(expected) > 0 {
+			fmt.Fprintf(&b, " Expected: %s.", strings.Join(expected, "; "))
+		}
 		if k.Cluster {
 			b.WriteString(" Only for clusters.")
 		}
@@ -46,7 +50,7 @@ func kindSections() []byte {
 			fmt.Fprintf(&b, " Targets: %s.", roles)
 		}
 		b.WriteByte('\n')
-		if lines := paramLines(k); len(lines) > 0 {
+		if lines := paramLines(k, described); len(lines) > 0 {
 			fmt.Fprintf(&b, "\n- %s\n", strings.Join(lines, "\n- "))
 		}
 	}
@@ -54,8 +58,17 @@ func kindSections() []byte {
 	return b.Bytes()
 }
 
+// isExpectedOfAll reports whether the page says the clause once, for all kinds.
+func isExpectedOfAll(clause string) bool {
+	return slices.Contains([]string{
+		"all properties hold", "no acknowledged message is lost",
+		"sends may time out with an unknown outcome", "unanswered sends have an unknown outcome",
+	}, clause)
+}
+
 // paramLines describes the scenario keys of a kind, and only names those that many kinds share.
-func paramLines(k faults.Spec) (lines []string) {
+// A long description appears once; described has the kind at which it did.
+func paramLines(k faults.Spec, described map[string]string) (lines []string) {
 	isDuration := k.ForIs == "the duration of the fault" || strings.HasPrefix(k.ForIs, "the time until") ||
 		k.ForIs == "the time between the process's exit and its restart"
 	switch {
@@ -70,7 +83,10 @@ func paramLines(k faults.Spec) (lines []string) {
 		case noKey(p):
 		case isShared:
 			lines = append(lines, "`"+p.Name+"`")
+		case described[p.Is] != "" && len(p.Is) > 50:
+			lines = append(lines, fmt.Sprintf("`%s`%s: as for `%s`", p.Name, paramValue(p), described[p.Is]))
 		default:
+			described[p.Is] = string(k.Kind)
 			lines = append(lines, fmt.Sprintf("`%s`%s: %s", p.Name, paramValue(p), p.Is))
 		}
 	}

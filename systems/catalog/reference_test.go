@@ -162,7 +162,12 @@ func writeGuarantees(t *testing.T, page *strings.Builder, k target.Kind) {
 	names := slices.SortedFunc(maps.Keys(rows), func(a, b string) int {
 		return strings.Compare(strings.ReplaceAll(a, "`", "~"), strings.ReplaceAll(b, "`", "~"))
 	})
+	// The page's introduction has these.
+	usual := map[string]string{"order": "any | Within a partition.", "retention": "any | No."}
 	for _, name := range names {
+		if rows[name][0] == usual[name] {
+			continue
+		}
 		for _, row := range rows[name] {
 			fmt.Fprintf(page, "| %s | %s |\n", name, row)
 		}
