@@ -119,9 +119,6 @@
 // leases and delays, are left to the promise checks. A broker that is joining or leaving is not
 // checked.
 //
-// When you add a state in which the broker waits, report it in the layer's waits.go. No test
-// notices if you forget.
-//
 // log-time requires that the time from which a follower would continue a group's clock is not
 // ahead of its leader's clock, whether or not that follower ever leads.
 //

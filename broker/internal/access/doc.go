@@ -89,9 +89,8 @@
 // no access control, or if the contacted node's file lists the name too. The revocation is stored
 // even then, and list shows which nodes still lack it.
 //
-// After an interruption, run revoke again; it fails with RULE_NOT_FOUND if no cluster has the name
-// any more. An interrupted create may have stored a token that it never printed, so revoke the
-// name before you repeat it.
+// A repeated revoke fails with RULE_NOT_FOUND if no cluster has the name any more. An interrupted
+// create may have stored a token that it never printed.
 //
 // The file's rules always work, and take precedence if both list a client. The cluster's rules
 // depend on the node's state:

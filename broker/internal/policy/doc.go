@@ -67,8 +67,7 @@
 // finishes a message without calling the handler if its attempt count exceeds MaxAttempts, which
 // is 5. The broker therefore reports the number of deliveries only up to max_reported_attempts.
 //
-// If your consumers have a lower MaxAttempts, set max_reported_attempts to that value. If they
-// have no limit and need the true count, set it to 0.
+// With 0, it reports the true count.
 //
 // go-nsq also has a backoff of its own, which the broker cannot change: after each failure it
 // stops taking any messages, for 2 seconds, then 4, and so on up to 2 minutes, until handlers

@@ -55,9 +55,8 @@
 //   - "N topics could not be recovered in full": The new broker refused a request or did not
 //     respond. Give it the old broker's --max-msg-size.
 //
-// The loss of the journal's very end can leave no trace, for example if the newest file was
-// deleted and no later one had been prepared. salvage then exits with 0, so compare its counts
-// with the last ones that your monitoring recorded.
+// The loss of the journal's very end can leave no trace, for example if the newest file was deleted
+// and no later one had been prepared. salvage then exits with 0.
 //
 // The new broker receives the topics and channels with their paused state, retention limits and
 // policies, and every message that at least one channel had not finished. Finished messages that a
