@@ -35,20 +35,20 @@ type broker struct {
 	*process
 	number       uint64 // node ID
 	disk         *disk.Disk
-	mirror       disk.Mirror // durable content of the disk, for the checks that run a recovery
-	unlisted     bool        // some incarnation omitted a journal file's index, so a restart may have to read the whole journal
-	mediaFaulted bool        // a fault that corrupts or loses stored data has been injected into the disk
-	wiped        bool        // the broker's disk has been wiped
-	leaving      bool        // the cluster has been asked to remove the broker
-	removed      bool        // the removal is complete
+	unlisted     bool // some incarnation omitted a journal file's index, so a restart may have to read the whole journal
+	mediaFaulted bool // a fault that corrupts or loses stored data has been injected into the disk
+	wiped        bool // the broker's disk has been wiped
+	leaving      bool // the cluster has been asked to remove the broker
+	removed      bool // the removal is complete
 
 	intactBodies map[core.Body]disk.Edition // the bodies that checkBodies saw last, with the editions of their files
 
 	beforeCrash channelsBeforeCrash
 	waits       waitWatch
-	nextWake    int64  // time from which a step is followed by a needless wake-up
-	wokenAfter  uint64 // the applied index of the metadata at the last such wake-up
-	reads       int64  // number of outstanding reads from the disk
+	nextWake    int64    // time from which a step is followed by a needless wake-up
+	wokenAfter  uint64   // the applied index of the metadata at the last such wake-up
+	reads       int64    // number of outstanding reads from the disk
+	readBuffers [][]byte // of the reads in batch
 
 	// staleLeaderSince is when this broker was first seen still leading although a newer
 	// leader was elected. It is on the broker's clock, and 0 if the broker is not a stale
@@ -135,7 +135,7 @@ func (b *broker) boot(now int64) {
 	b.core, b.fx = nil, step.Effects{}
 	b.conns, b.early, b.ready = map[network.ConnID]*link{}, nil, false
 	b.stopping, b.batch = false, nil
-	b.waits.requests, b.reads = nil, 0
+	b.waits.requests, b.reads, b.readBuffers = nil, 0, nil
 	b.raftStream = random.New(b.seed, "consensus", b.name, strconv.Itoa(b.incarnations))
 	b.restartClock(now)
 	b.net.Listen(b.host)
@@ -221,6 +221,7 @@ func (b *broker) processBatch(now int64) {
 	if b.stepCore(now, batch) {
 		clear(batch)
 		b.batch = batch[:0]
+		b.releaseReadBuffers()
 		b.checkPromises(now)
 		b.checkInvariants(now)
 		if b.checkNeedlessWake(now) {
@@ -344,7 +345,7 @@ func (b *broker) executeEffects(now int64) {
 	if b.core != nil && !b.ready && b.core.Ready() {
 		b.ready, b.readySince = true, now
 		if !b.watch.over() && b.diskReliable() {
-			b.sample(ofStart, func() { b.reportViolation(now, b.checkTailRepaired(b.disk, &b.mirror)) })
+			b.sample(ofStart, func() { b.reportViolation(now, b.checkTailRepaired(b.disk, &b.watch.disks.mirror)) })
 		}
 		b.scheduleReadyProbe(now, b.process)
 		for i := range b.early {

@@ -54,6 +54,9 @@ func (b *broker) completeDiskEffect(now int64, r *simdir.Result) {
 	if r.Effect.Kind == step.FxRead {
 		b.reads--
 	}
+	if r.Buffer != nil {
+		b.readBuffers = append(b.readBuffers, r.Buffer)
+	}
 	if r.Effect.Kind == step.FxRecycle || r.Effect.Kind == step.FxRemove { // the file's old content is gone
 		b.sampleRestartable(now)
 	}
@@ -63,6 +66,14 @@ func (b *broker) completeDiskEffect(now int64, r *simdir.Result) {
 	case r.Event.Kind != 0:
 		b.step(now, r.Event)
 	}
+}
+
+// releaseReadBuffers lets the disk reuse the buffers of the reads that the core has taken.
+func (b *broker) releaseReadBuffers() {
+	for _, buffer := range b.readBuffers {
+		b.dir.Release(buffer)
+	}
+	b.readBuffers = nil
 }
 
 // startDisk lets the idle disk workers begin their queued effects.

@@ -35,8 +35,8 @@ type host struct {
 	received      map[int]int64  // by fault; see countReceived
 	lastAdminOp   int64          // time of the last admin operation; 0 if none
 
-	replicaReading *replicaReading   // nil unless the replicas are being read
-	replicaIDs     map[string]string // by body, the IDs of the intact messages that replicas have listed
+	replicaReading *replicaReading       // nil unless the replicas are being read
+	replicaIDs     map[bodyDigest]string // the IDs of the intact messages that replicas have listed
 
 	// drainsUnderFaults is true once a broker was asked to give up leadership while faults
 	// may be active, as in a rolling restart. The request can be executed late, so the

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"hash/crc32"
 	"slices"
 
 	"pestle/broker/state"
@@ -121,10 +122,18 @@ func (w *world) replicaAnswered(now int64, id int, reply *step.Reply) {
 	w.peekReplica(now, *reply.Page.Next)
 }
 
+// bodyDigest stands for a body. Its head has the ID and the checksum that the body claims.
+type bodyDigest struct {
+	head [64]byte
+	crc  uint32
+}
+
 // idOf returns the ID in an intact body. Each read lists a body once for every broker and channel, so its
 // checksum is verified only the first time.
 func (w *world) idOf(body []byte) (string, bool) {
-	if id, ok := w.replicaIDs[string(body)]; ok {
+	digest := bodyDigest{crc: crc32.ChecksumIEEE(body)}
+	copy(digest.head[:], body)
+	if id, ok := w.replicaIDs[digest]; ok {
 		return id, true
 	}
 	decoded, _, err := workload.Decode(w.plan.Workload.Topic, "", body)
@@ -132,10 +141,10 @@ func (w *world) idOf(body []byte) (string, bool) {
 		return "", false
 	}
 	if w.replicaIDs == nil {
-		w.replicaIDs = map[string]string{}
+		w.replicaIDs = map[bodyDigest]string{}
 	}
 	id := decoded.ID.String()
-	w.replicaIDs[string(body)] = id
+	w.replicaIDs[digest] = id
 	return id, true
 }
 

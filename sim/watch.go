@@ -210,7 +210,7 @@ func (b *broker) checkLostMessages(now int64) {
 		whole := slices.IndexFunc(b.brokers, func(o *broker) bool {
 			return o != b && o.ready && o.core.TakesPart() && o.diskReliable() && group < groupsOf(o.core) && o.core.View(group).Applied >= applied
 		})
-		for _, x := range b.core.Bodies(group, b.peek) {
+		for x := range b.core.Bodies(group, b.peek) {
 			if x.Lost && x.Where.File != 0 && whole >= 0 {
 				b.reportViolation(now, &invariant.Breach{Name: invariant.Repair, Detail: fmt.Sprintf(
 					"%s marked a damaged message as lost (%d bytes at offset %d of journal file %d) although %s has an intact copy", b.name, x.Size, x.Where.Offset, x.Where.File, b.brokers[whole].name)})

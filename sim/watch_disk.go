@@ -28,8 +28,8 @@ const (
 type diskChecks struct {
 	nextMajority uint64 // event count before which sampleDurableMajority does nothing
 
-	// repaired is the mirror for checkTailRepaired while the broker's own mirror is in use.
-	repaired disk.Mirror
+	mirror   disk.Mirror // the durable content of the disk that is being checked
+	repaired disk.Mirror // for checkTailRepaired while that one is in use
 	latest   recovered
 }
 
@@ -46,7 +46,7 @@ type recovered struct {
 type recoveryInput struct {
 	broker  *broker
 	event   uint64 // number of traced events; stands for the broker's configuration
-	version uint64 // of the broker's mirror
+	version uint64 // of the mirror
 }
 
 // sampleDurableMajority runs checkDurableMajority if its share of the run's time allows.
@@ -71,8 +71,8 @@ func (w *world) checkDurableMajority() *invariant.Breach {
 	views := make([][]invariant.View, w.groups())
 	for _, b := range w.brokers {
 		r := core.NewRecovery(b.config())
-		b.mirror.Update(b.disk)
-		image, _, found := b.recoverWith(b.mirror.Files, r, r.Load)
+		b.watch.disks.mirror.Update(b.disk)
+		image, _, found := b.recoverWith(b.watch.disks.mirror.Files, r, r.Load)
 		if found != nil {
 			return found
 		}
@@ -98,10 +98,10 @@ func (b *broker) diskReliable() bool {
 // a rehearsal of it. It returns the recovered state machine and the I/O that recovery requests.
 // The caller must not change them.
 func (b *broker) recoverDurable(d *disk.Disk) (*core.Core, step.Effects, *invariant.Breach) {
-	b.mirror.Update(d)
+	b.watch.disks.mirror.Update(d)
 	r := &b.watch.disks.latest
-	if from := (recoveryInput{b, b.trace.events, b.mirror.Version}); r.from != from {
-		r.image, r.fx, r.found = b.recoverFrom(b.mirror.Files)
+	if from := (recoveryInput{b, b.trace.events, b.watch.disks.mirror.Version}); r.from != from {
+		r.image, r.fx, r.found = b.recoverFrom(b.watch.disks.mirror.Files)
 		r.from = from
 	}
 	return r.image, r.fx, r.found
@@ -254,7 +254,7 @@ func (b *broker) checkDiskAfterExit(now int64) {
 			return
 		}
 	}
-	b.reportViolation(now, b.checkDamageIsNoticed(b.mirror.Files, image))
+	b.reportViolation(now, b.checkDamageIsNoticed(b.watch.disks.mirror.Files, image))
 }
 
 // sampleRestartable runs checkRestartable if its share of the run's time allows.
@@ -296,7 +296,7 @@ func (b *broker) checkBodies(now int64) {
 	earlier := b.intactBodies
 	b.intactBodies = make(map[core.Body]disk.Edition, len(earlier))
 	for group := uint32(1); group < groupsOf(b.core); group++ {
-		for _, x := range b.core.Bodies(group, b.peek) {
+		for x := range b.core.Bodies(group, b.peek) {
 			edition := b.disk.Edition(x.Where.File)
 			b.intactBodies[x] = edition
 			if checked, ok := earlier[x]; ok && checked == edition {

@@ -12,10 +12,10 @@ import (
 func TestRecoveriesMayDifferOnlyInTheMessagesOfAGroupThatIsNotWhole(t *testing.T) {
 	w := booted(t, small(t))
 	b := w.brokers[0]
-	b.mirror.Update(b.disk)
+	b.watch.disks.mirror.Update(b.disk)
 	const id = 1000
 	recoverWithChannel := func() *core.Core {
-		image, _, _ := b.recoverFrom(b.mirror.Files)
+		image, _, _ := b.recoverFrom(b.watch.disks.mirror.Files)
 		apply := func(kind uint8, payload []byte) {
 			if _, err := image.Group(1).Apply(kind, payload, journal.Position{}); err != nil {
 				t.Fatal(err)

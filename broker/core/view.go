@@ -2,6 +2,7 @@ package core
 
 import (
 	"cmp"
+	"iter"
 	"pestle/broker/index"
 	"pestle/broker/journal"
 	"pestle/broker/step"
@@ -120,17 +121,19 @@ type Body struct {
 // Bodies returns the locations of a data group's message bodies that are not in memory. If
 // a message's on-disk index page is unreadable, the location of that page is listed
 // instead.
-func (c *Core) Bodies(group uint32, read index.Reader) (list []Body) {
-	for _, p := range c.Group(group).Partitions {
-		p.Messages.Inspect(read, func(m index.Message) {
-			if page := m.Unread; page != nil {
-				list = append(list, Body{Where: page.At[0], Size: page.Size})
-			} else if m.Body == nil {
-				list = append(list, Body{m.Where, int64(m.Size), m.Sum, m.Corrupt})
-			}
-		})
+func (c *Core) Bodies(group uint32, read index.Reader) iter.Seq[Body] {
+	return func(yield func(Body) bool) {
+		more := true
+		for _, p := range c.Group(group).Partitions {
+			p.Messages.Inspect(read, func(m index.Message) {
+				if page := m.Unread; page != nil {
+					more = more && yield(Body{Where: page.At[0], Size: page.Size})
+				} else if m.Body == nil {
+					more = more && yield(Body{m.Where, int64(m.Size), m.Sum, m.Corrupt})
+				}
+			})
+		}
 	}
-	return list
 }
 
 // Sums returns the checksums of a topic's stored messages.

@@ -10,7 +10,7 @@ import (
 
 var tuneOnce sync.Once
 
-// TuneGCForSimulation lets the heap grow by about 100 MB between collections, and a large one by half, unless
+// TuneGCForSimulation lets the heap grow by about 80 MB between collections, and a large one by a quarter, unless
 // GOGC is set. A simulation makes much garbage, and a large heap is mostly its disks, which are cheap to collect.
 // It also turns off memory profiling, which these runs do not need.
 func TuneGCForSimulation() {
@@ -29,6 +29,6 @@ func tuneGC(struct{}) {
 }
 
 func gcPercentFor(liveBytes uint64) int {
-	const headroom, least, most = 100 << 20, 50, 400
+	const headroom, least, most = 80 << 20, 25, 400
 	return int(min(max(100*headroom/max(liveBytes, 1), least), most))
 }

@@ -7,7 +7,6 @@ import (
 	"pestle/broker/index"
 	"pestle/broker/internal/delivery"
 	"pestle/broker/internal/guard"
-	"pestle/broker/internal/storage"
 	"pestle/broker/nsq"
 	"pestle/broker/state"
 	"pestle/broker/step"
@@ -38,9 +37,11 @@ func (c *admin) peek(r *step.Request, fx *step.Effects) {
 		return
 	}
 	run := v.nextRun(p, at.Value)
-	f := &storage.Fetch{Group: x.Group, Partition: x.Partition, From: run.Lo, UpTo: run.Hi, Most: r.History.Count, Bytes: uint64(cmp.Or(c.Config.Thresholds.MaxPeekBytes, maxPeekBytes))}
-	f.BytesGuard = guard.MaxPeekBytes
+	f := c.writer.NewFetch(x.Group, x.Partition)
+	f.From, f.UpTo, f.Most = run.Lo, run.Hi, r.History.Count
+	f.Bytes, f.BytesGuard = uint64(cmp.Or(c.Config.Thresholds.MaxPeekBytes, maxPeekBytes)), guard.MaxPeekBytes
 	f.Done = func(fx *step.Effects) {
+		defer c.writer.Release(f)
 		if f.UpTo == f.From && run.Lo < run.Hi {
 			fx.Reply(r.ID, step.CodeUnreadable, "this node cannot read the topic's index from its disk; ask another node")
 			return

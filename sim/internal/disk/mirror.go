@@ -6,7 +6,7 @@ import (
 )
 
 // Mirror holds the result of Durable, and updates it by copying only the pages that have
-// changed. It can follow a disk and that disk's rehearsals in any order. The zero value
+// changed. It can follow several disks and their rehearsals in any order. The zero value
 // mirrors an empty disk.
 type Mirror struct {
 	Files   []Kept // read-only, and valid until the next Update
@@ -17,7 +17,6 @@ type Mirror struct {
 
 // fileCopy is the content of a file, with the read-only pages that it was copied from.
 type fileCopy struct {
-	id      uint64
 	content []byte
 	pages   []*page
 }
@@ -29,11 +28,11 @@ func (m *Mirror) Update(d *Disk) {
 	changed := len(entries) != len(m.Files)
 	for i, e := range entries {
 		c := &copies[i]
-		old := slices.IndexFunc(m.copies, func(c fileCopy) bool { return c.id == e.file.id })
+		old := slices.IndexFunc(m.Files, func(f Kept) bool { return f.Name == e.name })
 		if old >= 0 {
 			*c = m.copies[old]
 		}
-		changed = c.update(e.file) || changed || old != i || m.Files[i].Name != e.name
+		changed = c.update(e.file) || changed || old != i
 		files[i] = Kept{e.name, c.content}
 	}
 	if m.Files, m.copies = files, copies; changed {
@@ -43,8 +42,8 @@ func (m *Mirror) Update(d *Disk) {
 
 // update makes c a copy of the durable content of f, and reports whether that changed it.
 func (c *fileCopy) update(f *file) (changed bool) {
-	if size := f.durableSize; c.id != f.id || int64(len(c.content)) != size {
-		*c, changed = fileCopy{f.id, make([]byte, size), make([]*page, (size+pageSize-1)/pageSize)}, true
+	if size := f.durableSize; c.content == nil || int64(len(c.content)) != size {
+		*c, changed = fileCopy{make([]byte, size), make([]*page, (size+pageSize-1)/pageSize)}, true
 	}
 	pages := f.durable.share()
 	var current page

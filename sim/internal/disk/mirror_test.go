@@ -11,7 +11,7 @@ import (
 func TestAMirrorFollowsADiskAndItsRehearsals(t *testing.T) {
 	for seed := range uint64(30) {
 		chance := random.New(seed, "mirror")
-		d := instant(seed)
+		d, stranger := instant(seed), instant(seed+100)
 		var m Mirror
 		previous := d.Durable()
 		follow := func(d *Disk) {
@@ -31,6 +31,9 @@ func TestAMirrorFollowsADiskAndItsRehearsals(t *testing.T) {
 		for range 100 {
 			changeAtRandom(d, chance)
 			follow(d)
+			if changeAtRandom(stranger, chance); chance.Permille(300) {
+				follow(stranger)
+			}
 			before, other := d.Durable(), d.Rehearse(chance)
 			for range 3 {
 				changeAtRandom(other, chance)

@@ -125,7 +125,7 @@ func (n *node) checkMessages(group uint32) {
 	if topic, offset, found := n.core.Surplus(group); found {
 		n.world.fail(invariant.LetGo, "%s stores message %d of topic %s, which no channel needs", n.name, offset, topic)
 	}
-	for _, b := range n.core.Bodies(group, n.disk.readDurable) {
+	for b := range n.core.Bodies(group, n.disk.readDurable) {
 		if !index.Intact(n.disk.readDurable(b.Where, b.Size), b.Sum) {
 			n.world.fail(invariant.Readable, "%s expects a message at offset %d of journal file %d, but the message is not durable there", n.name, b.Where.Offset, b.Where.File)
 		}

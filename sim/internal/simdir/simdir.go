@@ -58,6 +58,7 @@ type Result struct {
 	Effect step.Effect
 	Event  step.Event // the event for the core; its Kind is 0 if there is none
 	Fatal  error      // a disk error that ends the broker
+	Buffer []byte     // to be released once the core has taken this event and the earlier ones; may be nil
 }
 
 // Dir is the data directory of one broker process.
@@ -71,6 +72,8 @@ type Dir interface {
 	// Advance resumes a worker if its system call is over. The results are valid until the
 	// next call of Advance.
 	Advance(now int64, w Worker) []Result
+	// Release hands back the Buffer of a Result.
+	Release(buffer []byte)
 	// Retry resumes the workers that found the disk stuck.
 	Retry(now int64)
 	// SpeedUp divides the remaining time of the system calls in progress by factor.

@@ -134,6 +134,8 @@ func (d *dir) Advance(now int64, id Worker) []Result {
 	return d.spare
 }
 
+func (d *dir) Release(buffer []byte) { d.real.Release(buffer) }
+
 func (d *dir) LastCall(id Worker) int64 { return d.workers[id].lastCall }
 
 // runAndWake is like run, but also schedules the delivery of results that needed no system
@@ -211,7 +213,7 @@ func (d *dir) report(list ...datadir.Done) {
 	w.unreported = w.unreported[len(list):]
 	for i, done := range list {
 		e, last := &effects[i], &effects[len(list)-1]
-		w.results = append(w.results, Result{Effect: *e, Event: done.Event, Fatal: done.Fault})
+		w.results = append(w.results, Result{Effect: *e, Event: done.Event, Fatal: done.Fault, Buffer: done.Buffer})
 		switch {
 		case done.Fault != nil || done.Event.Failed:
 			w.failure = nil
