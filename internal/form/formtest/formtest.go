@@ -99,7 +99,7 @@ func WriteKeys(b *bytes.Buffer, keys []form.Key) {
 		case k.Default != "":
 			byDefault = "`" + k.Default + "`"
 		}
-		fmt.Fprintf(b, "| `%s` | %s | %s | %s |\n", name, Briefly(k), byDefault, strings.ReplaceAll(k.About, "<", "&lt;"))
+		fmt.Fprintf(b, "| `%s` | %s | %s | %s |\n", name, Briefly(k), byDefault, strings.NewReplacer("<", "&lt;", "|", `\|`).Replace(k.About))
 	}
 }
 
