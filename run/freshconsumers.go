@@ -50,12 +50,9 @@ func (m *Machine) freshConsumersStage() stage {
 }
 
 // countStillMissing returns the number of messages that were due when the rounds began, and are still unfinished.
-func (m *Machine) countStillMissing() (n int64) {
+func (m *Machine) countStillMissing() int64 {
 	debt := messages.Debt{Acked: m.fresh.began, Delays: m.fresh.began, Calm: never, Leases: never}
-	for _, channel := range channelsOf(m.plan.Workload) {
-		n += m.fresh.ledger.Missing(channel, debt)
-	}
-	return n
+	return m.fresh.ledger.Missing(debt, channelsOf(m.plan.Workload)...)
 }
 
 func (m *Machine) beginFreshRound() {

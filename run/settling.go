@@ -98,7 +98,7 @@ func (m *Machine) describeSettling() string {
 }
 
 // countMissing returns the number of deliveries that the wait still needs.
-func (m *Machine) countMissing() (missing int64) {
+func (m *Machine) countMissing() int64 {
 	e := &m.episodes.current
 	began := e.settling.began
 	debt := messages.Debt{Acked: began, Calm: e.settling.calm, Delays: began, Leases: began}
@@ -108,12 +108,13 @@ func (m *Machine) countMissing() (missing int64) {
 	if m.plan.SettlesLeases(e.Episode) {
 		debt.Leases = never
 	}
+	var consumed []string
 	for _, channel := range m.plan.SettledChannels() {
 		if len(m.consumersOf(channel)) > 0 {
-			missing += m.episodes.messages.Missing(channel, debt)
+			consumed = append(consumed, channel)
 		}
 	}
-	return missing
+	return m.episodes.messages.Missing(debt, consumed...)
 }
 
 // paceProducers holds the producers while the consumers work off a backlog, which might otherwise keep growing.

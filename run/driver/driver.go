@@ -55,11 +55,12 @@ import (
 )
 
 const (
-	cycle        = 4 * time.Millisecond  // interval at which the main loop reads the streams and steps the machine
-	longestCycle = time.Second           // a longer loop iteration means that the host machine was stalled
-	requestEvery = 20 * time.Millisecond // interval between checks for workload requests to pause fault injection
-	findWithin   = 5 * time.Second       // timeout for reaching an external broker
-	createEvery  = 20 * time.Millisecond // pause between attempts to create a topic
+	cycle        = 4 * time.Millisecond   // interval at which the main loop reads the streams and steps the machine
+	longestCycle = time.Second            // a longer loop iteration means that the host machine was stalled
+	requestEvery = 20 * time.Millisecond  // interval between checks for workload requests to pause fault injection
+	reportEvery  = 100 * time.Millisecond // interval between calls of Options.Progress
+	findWithin   = 5 * time.Second        // timeout for reaching an external broker
+	createEvery  = 20 * time.Millisecond  // pause between attempts to create a topic
 )
 
 // Options configures Run.
@@ -68,7 +69,7 @@ type Options struct {
 	Dir      string                     // absolute path of the run directory, which contains plan.json
 	Host     Host                       // runs the processes; Run closes it
 	Sink     func(*history.Event) error // receives every event in merged order; an error ends the run
-	Progress func(Progress)             // called on every iteration of the main loop; may be nil
+	Progress func(Progress)             // called several times a second; may be nil
 
 	// Overdue reports whether the events so far prove that a restarted broker has missed its
 	// deadline to be ready. The run then limits its wait for that broker. It may be nil.
@@ -211,6 +212,7 @@ type runner struct {
 	activeFaults    map[int]faults.Fault // active faults, by Ref
 	surveyWithin    time.Duration        // what the latest status poll suggests as the timeout of the next
 	awake           time.Duration        // the real time at which the main loop last looked for a stall
+	nextReport      time.Duration        // the real time at which Progress is due
 	nextPoll        time.Time            // earliest start of the next status poll
 	began           time.Duration        // in real time
 	releaseClock    func()
@@ -417,7 +419,10 @@ func (l *runner) runCycle() {
 	l.cueManyTopics()
 	l.handleCalls()
 	l.check(l.history.applyWatermarks())
-	l.reportProgress()
+	if l.over || l.awake >= l.nextReport {
+		l.nextReport = l.awake + reportEvery
+		l.reportProgress()
+	}
 }
 
 // stepMachine passes the pending events to the state machine, and executes its effects.

@@ -40,13 +40,29 @@ type Debt struct {
 	Leases int64 // any other delivery's lease must end by then
 }
 
-// Missing returns the number of messages that a channel owes, and has not finished.
-func (l *Ledger) Missing(channel string, debt Debt) int64 {
-	return l.countOn(channel, func(m *message, d delivery) bool {
-		isLeased := d.deliveredAt != 0 && d.dueAt == 0 && d.deliveredAt+l.lease > debt.Leases
-		isDue := max(m.dueAt, d.dueAt, d.expiresAt) <= debt.Delays && !isLeased
-		return m.ackedAt > l.excusedUntil && m.ackedAt <= debt.Acked && isDue && d.deliveredAt < debt.Calm
-	})
+// Missing returns the number of deliveries that the channels owe, and have not finished.
+func (l *Ledger) Missing(debt Debt, channels ...string) (n int64) {
+	isCounted := make([]bool, len(l.channels))
+	for i, channel := range l.channels {
+		isCounted[i] = slices.Contains(channels, channel)
+	}
+	for _, m := range l.unfinished() {
+		if m.ackedAt <= l.excusedUntil || m.ackedAt > debt.Acked || m.dueAt > debt.Delays {
+			continue
+		}
+		for i := range m.copies {
+			if isCounted[i] && l.isMissing(&m.copies[i], debt) {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+func (l *Ledger) isMissing(d *delivery, debt Debt) bool {
+	isLeased := d.deliveredAt != 0 && d.dueAt == 0 && d.deliveredAt+l.lease > debt.Leases
+	isDue := max(d.dueAt, d.expiresAt) <= debt.Delays && !isLeased
+	return !d.finished && isDue && d.deliveredAt < debt.Calm
 }
 
 // Excuse keeps the messages that were acknowledged until a time from counting as missing.

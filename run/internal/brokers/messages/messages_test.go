@@ -93,11 +93,11 @@ func TestMissingMessages(t *testing.T) {
 		{"ignored within its lease", []history.Event{sent, acked, consumed, forgot}, 50, 100, 0},
 		{"ignored beyond its lease", []history.Event{sent, acked, consumed, forgot}, 50, 600, 1},
 	} {
-		if got := ledgerOf(c.events...).Missing("a", Debt{Acked: 100, Calm: max(c.calm, 1), Delays: c.due, Leases: 1000}); got != c.want {
+		if got := ledgerOf(c.events...).Missing(Debt{Acked: 100, Calm: max(c.calm, 1), Delays: c.due, Leases: 1000}, "a"); got != c.want {
 			t.Errorf("%s: %d are missing, want %d", c.name, got, c.want)
 		}
 	}
-	if got := ledgerOf(sent, acked, consumed).Missing("a", Debt{Acked: 100, Calm: 50, Delays: 100, Leases: 100}); got != 0 {
+	if got := ledgerOf(sent, acked, consumed).Missing(Debt{Acked: 100, Calm: 50, Delays: 100, Leases: 100}, "a"); got != 0 {
 		t.Errorf("%d are missing within their lease", got)
 	}
 }
