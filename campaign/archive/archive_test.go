@@ -44,8 +44,7 @@ func history(picture string) []run {
 	return runs
 }
 
-// A distinct failure is classified as new, ongoing, rare or resolved, depending on the runs
-// in which it occurred.
+// A distinct failure is classified by the runs in which it occurred.
 func TestStates(t *testing.T) {
 	clean := func(n int) string { return strings.Repeat(".", n) }
 	for _, c := range []struct{ name, runs, want string }{
@@ -54,6 +53,9 @@ func TestStates(t *testing.T) {
 		{"in the newest only", "... .x. ", "x new 1/6 +0"},
 		{"met again", "x.. ..x", "x ongoing 2/6 +0"},
 		{"back after long", "x" + clean(99) + " .x", "x ongoing 2/102 +0"},
+		{"back after it was resolved", "xx xx .... x", "x returned 5/9 +0"},
+		{"back before it was resolved", "x... . x", "x ongoing 2/6 +0"},
+		{"still there after its return", "xx .... x x", "x ongoing 4/8 +0"},
 		{"too few clean runs", clean(9) + "x " + clean(35), "x rare 1/10 +35, 1 more"},
 		{"clean for long enough", clean(9) + "x " + clean(36), "x resolved 1/10 +36"},
 		{"a broken harness is no clean run", clean(9) + "x " + clean(35) + "!!!", "x rare 1/10 +35, 1 more"},

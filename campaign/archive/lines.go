@@ -16,17 +16,20 @@ import (
 	"pestle/reports/figures"
 )
 
-// State says whether a distinct failure is new, ongoing, rare or resolved, given the runs
-// so far.
+// State says how a distinct failure stands, given the runs so far.
 type State string
 
 // The states of a finding, as defined in the package comment.
 const (
 	New      State = "new"
+	Returned State = "returned"
 	Ongoing  State = "ongoing"
 	Rare     State = "rare"
 	Resolved State = "resolved"
 )
+
+// IsPresent reports whether no campaign has given evidence that the finding is gone.
+func (s State) IsPresent() bool { return s != Rare && s != Resolved }
 
 // Line is the series of all runs, across campaigns, that share a scenario, its overrides
 // and a world.
@@ -39,7 +42,7 @@ type Line struct {
 	Passed    int64     `json:"passed"`
 	Newest    Part      `json:"newest"`
 	Parts     []Part    `json:"parts"`    // one entry per campaign, oldest first
-	Findings  []Finding `json:"findings"` // sorted by state: new, ongoing, rare, resolved
+	Findings  []Finding `json:"findings"` // sorted by state: new, returned, ongoing, rare, resolved
 
 	Repeats  int64 `json:"repeats"`         // runs that add no evidence: duplicates of other runs
 	Distinct int64 `json:"distinct_passed"` // passing runs, excluding repeats
@@ -80,7 +83,7 @@ type Finding struct {
 	First string `json:"first"` // directory of the first campaign with this finding
 	Last  string `json:"last"`  // directory of the latest campaign with this finding
 
-	Note string `json:"note,omitempty"` // how the scenario or the subject has changed since then
+	Note string `json:"note,omitempty"` // how the scenario or the subject differed in the campaigns without it
 
 	LastIsGone bool `json:"-"` // another campaign has taken the directory Last since
 }
@@ -133,9 +136,8 @@ func (r run) clears(property string) bool {
 	return r.isSample() && r.outcome != reports.Inconclusive && !notPassed
 }
 
-// trackFindings computes each campaign's totals and classifies each distinct failure as
-// new, ongoing, rare or resolved. The runs must be of one scenario, in chronological order by
-// campaign. The causes map is keyed by failure fingerprint.
+// trackFindings computes each campaign's totals and classifies each distinct failure. The runs must be
+// of one scenario, in chronological order by campaign. The causes map is keyed by failure fingerprint.
 func trackFindings(runs []run, causes map[string]checker.Cause) (parts []Part, findings []Finding) {
 	markRepeats(runs)
 	for i, r := range runs {
@@ -157,22 +159,44 @@ func trackFindings(runs []run, causes map[string]checker.Cause) (parts []Part, f
 	for i := range findings {
 		findings[i].classify(list)
 	}
-	order := []State{New, Ongoing, Rare, Resolved}
+	order := []State{New, Returned, Ongoing, Rare, Resolved}
 	slices.SortFunc(findings, func(a, b Finding) int {
 		return cmp.Or(cmp.Compare(slices.Index(order, a.State), slices.Index(order, b.State)), cmp.Compare(b.Met, a.Met), cmp.Compare(a.Fingerprint, b.Fingerprint))
 	})
 	return parts, findings
 }
 
-// classify sets the finding's counts and state. Only the rounds that began after its last
-// round had ended can show that it is gone. The runs of all others count towards its rate.
-func (f *Finding) classify(list []*round) {
-	// A finding from before the classes of faults is not resolved while it occurs in some class.
+// shows reports whether a run has the finding. One from before the classes of faults occurs in every class.
+func (f *Finding) shows(r run) bool {
 	isIt := func(name string) bool { return name == f.Fingerprint || checker.Covers(f.Fingerprint, name) }
-	shows := func(r run) bool { return slices.ContainsFunc(r.findings, isIt) }
-	last, affected := 0, 0
+	return slices.ContainsFunc(r.findings, isIt)
+}
+
+// classify sets the finding's counts, state and note.
+func (f *Finding) classify(list []*round) {
+	before := *f
+	last := f.assess(list)
+	if f.State != Ongoing {
+		return
+	}
+	if previous := before.assess(list[:last]); previous == last-1 {
+		return
+	}
+	if before.State == Resolved {
+		f.State = Returned
+	}
+	absent := list[last-1]
+	if difference := absent.differenceFrom(list[last]); difference != "" && f.Note == "" {
+		f.Note = "it was absent from " + absent.dir() + ", which tested " + difference
+	}
+}
+
+// assess weighs the rounds, and returns the index of the last one with the finding. Only the rounds that
+// began after that one had ended can show that it is gone. The runs of all others count towards its rate.
+func (f *Finding) assess(list []*round) (last int) {
+	affected := 0
 	for i, r := range list {
-		if slices.ContainsFunc(r.runs, shows) {
+		if slices.ContainsFunc(r.runs, f.shows) {
 			last, affected = i, affected+1
 		}
 	}
@@ -180,8 +204,9 @@ func (f *Finding) classify(list []*round) {
 	for i, round := range list {
 		later := i > last && round.follows(list[last])
 		if later {
-			var weaker bool
-			if f.Note, weaker = round.changeSince(list[last]); weaker {
+			note, isVoid := round.changeSince(list[last], list[len(list)-1])
+			f.Note = cmp.Or(note, f.Note)
+			if isVoid {
 				continue
 			}
 		}
@@ -191,7 +216,7 @@ func (f *Finding) classify(list []*round) {
 			case later && r.clears(f.Property):
 				f.Clean++
 			case !later && r.isSample():
-				if f.Of++; shows(r) {
+				if f.Of++; f.shows(r) {
 					f.Met++
 				}
 			}
@@ -214,6 +239,7 @@ func (f *Finding) classify(list []*round) {
 	if f.Still > goneBelow {
 		f.More = rate.Clean(f.Met, f.Of, goneBelow) - f.Clean
 	}
+	return last
 }
 
 // add returns p with the run added to its totals.

@@ -85,7 +85,7 @@ func (f Finding) describe() string {
 	if f.First != f.Last {
 		text += fmt.Sprintf(", first in %s, last in %s", format.Printable(f.First), format.Printable(f.Last))
 	}
-	if f.State == New || f.State == Ongoing {
+	if f.State.IsPresent() {
 		return text
 	}
 	text += fmt.Sprintf("; %s in later campaigns, so the estimated chance that the bug is still present is %s", format.Counted(f.Clean, "clean run"), format.Share(f.Still))

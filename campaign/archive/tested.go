@@ -90,18 +90,37 @@ func (r *round) editedSince(earlier *round) bool {
 	})
 }
 
-// changeSince describes how the round differs from the last one with a finding, and reports whether
-// it lacks some of that round's faults.
-func (r *round) changeSince(failed *round) (note string, weaker bool) {
-	if r.isShorterSweepThan(failed) {
-		return r.runs[0].part.Dir + " tried only a part of the sweep, so its runs do not count as clean", true
+// dir returns the directory of the round's first campaign.
+func (r *round) dir() string { return r.runs[0].part.Dir }
+
+func (r *round) subject() string { return r.runs[0].tested.subject }
+
+// differenceFrom names what the round tested instead of what another one did, or returns "".
+func (r *round) differenceFrom(other *round) string {
+	areSubjectsKnown := r.subject() != "" && other.subject() != ""
+	switch {
+	case r.editedSince(other):
+		return "another version of the scenario"
+	case areSubjectsKnown && r.subject() != other.subject():
+		return r.subject()
 	}
-	first, was := r.runs[0], failed.runs[0].tested.subject
-	if !r.editedSince(failed) {
-		if now := first.tested.subject; now != was && now != "" && was != "" {
-			note = "the subject changed from " + was + " to " + now
-		}
-		return note, false
+	return ""
+}
+
+// changeSince describes how the round differs from the last one with a finding. Its runs are void as
+// evidence if it lacks some of that round's faults, or if the newest round has undone the change.
+func (r *round) changeSince(failed, newest *round) (note string, isVoid bool) {
+	const notClean = ", so its runs do not count as clean"
+	difference := r.differenceFrom(failed)
+	switch {
+	case r.isShorterSweepThan(failed):
+		return r.dir() + " tried only a part of the sweep" + notClean, true
+	case difference == "":
+		return "", false
+	case newest.differenceFrom(failed) == "" && newest.differenceFrom(r) != "":
+		return r.dir() + " tested " + difference + ", and that change was undone" + notClean, true
+	case !r.editedSince(failed):
+		return "the subject changed from " + failed.subject() + " to " + r.subject(), false
 	}
 	have, known := r.faults()
 	onRole := func(name string) bool { return strings.Contains(name, " ") }
@@ -111,9 +130,9 @@ func (r *round) changeSince(failed *round) (note string, weaker bool) {
 		return slices.Contains(have, name) || onRole(name) && (!slices.Contains(have, kind) || !slices.ContainsFunc(have, onRole))
 	})
 	if !known || len(missing) == 0 {
-		return "the scenario changed before " + first.part.Dir + ", so check that it can still show the finding", false
+		return "the scenario changed before " + r.dir() + ", so check that it can still show the finding", false
 	}
-	return "the faults changed: " + first.part.Dir + " had no " + strings.Join(missing, " or ") + ", so its runs do not count as clean", true
+	return "the faults changed: " + r.dir() + " had no " + strings.Join(missing, " or ") + notClean, true
 }
 
 // sweptFiles stands among the faults of a sweep of file operations.

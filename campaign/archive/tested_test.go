@@ -29,3 +29,34 @@ func TestAWeakerScenarioResolvesNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangeThatIsUndoneResolvesNothing(t *testing.T) {
+	original := tested{subject: "redis 7", recipe: "a", faults: "kill,"}
+	edited, upgraded := original, original
+	edited.recipe = "b"
+	upgraded.subject = "redis 8"
+	for _, c := range []struct {
+		runs  string
+		third tested // what the third campaign tested; all others tested the original
+		state State
+		note  string
+	}{
+		{"xx xx ....", edited, Resolved, "the scenario changed before night-3"},
+		{"xx xx .... x", edited, Returned, "it was absent from night-3, which tested another version of the scenario"},
+		{"xx xx .... x", upgraded, Returned, "it was absent from night-3, which tested redis 8"},
+		{"x... x... . x", edited, Ongoing, "it was absent from night-3"},
+		{"x... x... ................ .", edited, Rare, "night-3 tested another version of the scenario, and that change was undone"},
+		{"x... x... ................ .", upgraded, Rare, "night-3 tested redis 8, and that change was undone"},
+	} {
+		runs := history(c.runs)
+		for i := range runs {
+			runs[i].tested = original
+			if runs[i].part.Dir == "night-3" {
+				runs[i].tested = c.third
+			}
+		}
+		if _, found := trackFindings(runs, nil); found[0].State != c.state || !strings.Contains(found[0].Note, c.note) {
+			t.Errorf("%s with %v: %s, %q", c.runs, c.third, found[0].State, found[0].Note)
+		}
+	}
+}
