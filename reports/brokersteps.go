@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"fmt"
 	"slices"
 
 	"pestle/faults"
@@ -41,7 +40,7 @@ func (t *storyBuilder) addBrokerSteps(moments []history.Moment, effective []effe
 	type way struct{ from, to string }
 	transfers, arrived := map[uint64]way{}, map[way]bool{}
 	var passed []history.Moment // first send for each pair of brokers
-	var led []Step
+	var led []history.Moment
 	for _, m := range moments {
 		if role, _ := faults.RoleOf(m.Who); role != faults.Broker || m.T > t.proven {
 			continue
@@ -64,7 +63,7 @@ func (t *storyBuilder) addBrokerSteps(moments []history.Moment, effective []effe
 		case m.Code == history.MomentSyncRequested, m.Code == history.MomentSyncFinished:
 			t.sync(m)
 		case m.Code == history.MomentLeaderElected:
-			led = append(led, newStep(m.T, StepLeaderElected, []string{m.Who}, fmt.Sprintf("%s becomes the leader of group %d", m.Who, m.Group)))
+			led = append(led, m)
 		case m.Code == history.MomentPeerSent && len(ids) > 0:
 			w := way{m.Who, m.Peer}
 			if _, known := arrived[w]; !known {
@@ -144,24 +143,5 @@ func (t *storyBuilder) addLostMessages(m history.Moment, power bool) {
 			continue
 		}
 		delete(t.holds, h)
-	}
-}
-
-// addElections adds leader elections to the failure timeline. Unless the all flag is set,
-// it adds only those whose winner led while a message was in flight. It adds nothing for a
-// single broker.
-func (t *storyBuilder) addElections(led []Step, all bool) {
-	alone := !slices.ContainsFunc(led, func(s Step) bool { return s.At[0] != led[0].At[0] })
-	if alone && !slices.ContainsFunc(t.steps, func(s Step) bool { return side(s.To) == 1 && s.To != "" && s.Code == StepStored }) {
-		return
-	}
-	for i, s := range led {
-		f := effectiveFault{from: s.T}
-		if i+1 < len(led) {
-			f.to = led[i+1].T
-		}
-		if all || t.overlapsMessages(&f) {
-			t.steps = append(t.steps, s)
-		}
 	}
 }

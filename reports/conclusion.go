@@ -152,16 +152,21 @@ func (r Run) Hints(verdict checker.Verdict) (hints []string) {
 	if d := r.Diagnosis; d != nil {
 		hints = append(slices.Clone(d.Remedies), d.Doubt)
 	}
-	advice := cmp.Or(r.service(verdict).Remarks().Advice, r.Client.advice(verdict))
-	if suspicion := r.Client.suspicionIn(verdict); advice == "" && suspicion != "" {
-		advice = format.UpperFirst(strings.TrimPrefix(suspicion, "; ")) + "."
-	}
 	main, further := r.splitRemedies(verdict)
-	hints = slices.Concat(hints, main, []string{advice}, further)
+	hints = slices.Concat(hints, main, []string{r.adviceOnUsersProgram(verdict)}, further)
 	if err := r.HarnessError; err != "" {
 		hints = append(hints, "After the violation, the run ended with an error: "+err)
 	}
 	return slices.DeleteFunc(hints, func(hint string) bool { return hint == "" })
+}
+
+// adviceOnUsersProgram returns the hint about the service or the client of a failed run, or "".
+func (r Run) adviceOnUsersProgram(verdict checker.Verdict) string {
+	advice := cmp.Or(r.service(verdict).Remarks().Advice, r.Client.advice(verdict))
+	if suspicion := r.Client.suspicionIn(verdict); advice == "" && suspicion != "" {
+		return format.UpperFirst(strings.TrimPrefix(suspicion, "; ")) + "."
+	}
+	return advice
 }
 
 const loadAdvice = "The system was too slow for this scenario. If the machine was busy, run it again when it is quiet; otherwise see the logs."

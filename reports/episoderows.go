@@ -109,7 +109,8 @@ func episodeSpans(s scale, rows []episodeRow) (spans []mark) {
 			Label: strconv.Itoa(row.Number), Title: page.Clip(title), Href: "#episode-" + strconv.Itoa(row.Number),
 		})
 	}
-	return s.legible(spans)
+	const linesAboveTheDots = 3
+	return s.legible(spans, linesAboveTheDots)
 }
 
 func (e Episode) describeMet() string {

@@ -150,6 +150,8 @@ func describeNote(e *history.Event) string {
 		return e.Src + " closes its connection instead of responding"
 	case history.NoteOverrun:
 		return e.Src + " receives the message in excess of its RDY count"
+	case history.NoteAppOverdue:
+		return "the input has had no effect, although Pestle has waited without faults"
 	case history.NoteSentinel:
 		return "the last message of " + e.Src
 	case history.NoteStored:

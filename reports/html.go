@@ -12,6 +12,7 @@ import (
 	"pestle/checker"
 	"pestle/history"
 	"pestle/internal/format"
+	"pestle/internal/gap"
 	"pestle/internal/rundir"
 	"pestle/internal/worlds"
 	"pestle/reports/figures"
@@ -65,7 +66,9 @@ type view struct {
 	Blame    *Explanation // of the violation in the headline; may be nil
 	Caveat   string       // a warning about the parts that a failed run did not test well
 	Warning  string       // set if the run passed but most planned faults did not take effect
-	Commands []fact       // suggested next commands
+	Untested []string     // the names of the untested hazards and of the gaps
+	Gaps     []gap.Gap
+	Commands []fact // suggested next commands
 	Tiles    []tile
 	Figures  *figures.Figures // nil if they say nothing about what was tested
 	Plots    *clientPlots     // nil without Figures
@@ -139,8 +142,14 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		v.Warnings = append(v.Warnings, run.Client.limit())
 	}
 	v.Remedies, v.Further = run.splitRemedies(verdict)
+	if advice := run.adviceOnUsersProgram(verdict); advice != "" && outcome == string(Failed) {
+		v.Remedies = append(slices.Clip(v.Remedies), advice)
+	}
 	if v.Service != nil {
 		v.Service.Hints = v.Further
+	}
+	if s := newSummary(dir, run, verdict, SummaryOptions{}); !s.testedNothing() {
+		v.Untested, v.Gaps = s.notTested(nil), s.gaps()
 	}
 	v.Known = run.knownView(verdict)
 	v.Blame = run.mainExplanation(verdict)
@@ -205,7 +214,7 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 	if _, first, _ := Subject(verdict); first.Trial != "" && run.VM == nil {
 		v.Commands = append(v.Commands, fact{"Repeat only this fault", page.ReplayCommand(dir)})
 	}
-	v.Commands = slices.CompactFunc(v.Commands, func(a, b fact) bool { return a.Text == b.Text })
+	v.Commands = withoutRepeats(v.Commands, func(command fact) string { return command.Text })
 	if effects := x.service.Series(); effects != nil { // Pestle's own deliveries say little about it
 		v.Tiles[1] = countedTile(int64(len(effects[0].Times)), "effect", "")
 		if service := run.serviceState(); service.ChoseFaults {
@@ -214,6 +223,16 @@ func render(dir string, run Run, plan scenarios.Plan, verdict checker.Verdict, x
 		}
 	}
 	return page.Render(runPage(), v)
+}
+
+// withoutRepeats returns the first element of a list for each key.
+func withoutRepeats[T any](list []T, key func(T) string) []T {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(list, func(element T) bool {
+		isRepeat := seen[key(element)]
+		seen[key(element)] = true
+		return isRepeat
+	})
 }
 
 // isInCampaign reports whether a run's directory is among those of a campaign.

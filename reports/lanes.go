@@ -67,7 +67,7 @@ func (t *timeline) lanes(s scale, events []history.Event, list []fault) {
 			left += len(byTarget[target])
 			continue
 		}
-		t.Lanes = append(t.Lanes, lane{Name: page.Clip(target), Marks: s.legible(byTarget[target])})
+		t.Lanes = append(t.Lanes, lane{Name: page.Clip(target), Marks: s.legible(byTarget[target], 1)})
 	}
 	if left > 0 {
 		t.Left = "The chart omits " + format.Counted(int64(left), "fault") + "; faults.ndjson lists them all"
@@ -123,18 +123,21 @@ func letters(kind string, taken []key) string {
 	return first
 }
 
-// legible sorts the chart's markers by time and removes each label that would overlap the
-// previous label.
-func (s scale) legible(marks []mark) []mark {
+// legible sorts the chart's markers by time, and puts each label on the first of some lines where it
+// overlaps no other. It removes a label that fits on none.
+func (s scale) legible(marks []mark, lines int) []mark {
 	slices.SortStableFunc(marks, func(a, b mark) int { return cmp.Compare(a.at, b.at) })
 	const labels = 24 // labels that fit side by side on a narrow page
-	free := s.origin
+	freeFrom := make([]int64, lines)
 	for i := range marks {
-		if marks[i].at < free {
-			marks[i].Label = ""
+		m := &marks[i]
+		line := slices.IndexFunc(freeFrom, func(t int64) bool { return t <= m.at })
+		if line < 0 {
+			m.Label = ""
 			continue
 		}
-		free = s.origin + s.elapsed(s.offset(marks[i].at)+s.length()/labels)
+		m.Line = line
+		freeFrom[line] = s.origin + s.elapsed(s.offset(m.at)+s.length()/labels)
 	}
 	return marks
 }

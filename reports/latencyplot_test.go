@@ -46,3 +46,16 @@ func TestThePlotsLinkToAnEpisodeThatHasItsOutage(t *testing.T) {
 	wantParts(t, string(content), `<a href="#episode-1" aria-label="episode 1: a kill`, "the longest wait for an ack was",
 		`The longest outage was in <a href="#episode-1">`, `<a href="#fault-1"><small>faults`)
 }
+
+func TestShortEpisodesKeepTheirNumbers(t *testing.T) {
+	s := scale{width: second, cells: 100}
+	var rows []episodeRow
+	for i, began := range []int64{1, 2, 3, 50} {
+		rows = append(rows, episodeRow{Number: i + 1, from: began * second, to: (began + 1) * second})
+	}
+	for i, span := range episodeSpans(s, rows) {
+		if wantLine := i % 3; span.Label == "" || span.Line != wantLine {
+			t.Errorf("episode %d has the label %q on line %d, want line %d", i+1, span.Label, span.Line, wantLine)
+		}
+	}
+}

@@ -183,3 +183,20 @@ func TestFilesThePageNames(t *testing.T) {
 		t.Error("it does not say how many state files are left out")
 	}
 }
+
+func TestAPassNamesWhatItDidNotTestAtTheTopOfItsPage(t *testing.T) {
+	s := small()
+	s.verdict = passing()
+	s.verdict.Hazards = []checker.Hazard{{Name: "power-loss"}}
+	header, _, _ := strings.Cut(string(renderPage(t, s)), "</header>")
+	wantParts(t, header, "<h1>pass</h1>", "Not tested: power-loss")
+}
+
+func TestAShrunkRunShowsEachCommandOnce(t *testing.T) {
+	s := small()
+	s.run.World, s.run.Command = "sim", "pestle replay smallest"
+	s.run.Smallest = &Smallest{Command: s.run.Command, Story: Story{IDs: []string{"producer-1-2"}}}
+	if n := strings.Count(string(renderPage(t, s)), "<code>pestle replay smallest</code>"); n != 1 {
+		t.Errorf("the page has the command %d times", n)
+	}
+}

@@ -62,6 +62,8 @@ func (c StepCode) look() string {
 		return "fault"
 	case StepFaultEnded:
 		return "healed"
+	case StepLeaderElected:
+		return "leader"
 	case StepViolation:
 		return "proof"
 	}

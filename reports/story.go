@@ -41,7 +41,7 @@ type Step struct {
 	T    int64    // ns since the run's first event
 	At   []string // processes in which the step happened
 	To   string   // process that received a message from At[0]; "" if there is none
-	Look string   // CSS class: attempt, ack, consume, stored, bad, fault, healed, note or proof
+	Look string   // CSS class: attempt, ack, consume, stored, bad, fault, healed, leader, note or proof
 	Text string
 	Code StepCode
 }
@@ -75,8 +75,10 @@ func (s Smallest) Takes() string {
 	switch {
 	case s.Faults == 0:
 		return "The failure needs no fault."
+	case len(s.Episodes) > few:
+		return fmt.Sprintf("%s in %d episodes.", sentence, len(s.Episodes))
 	case len(s.Episodes) > 1: // the timeline has only the episode that did the harm
-		return fmt.Sprintf("%s in %d episodes (%s).", sentence, len(s.Episodes), firstFew(s.Episodes, len(s.Episodes), "; "))
+		return fmt.Sprintf("%s in %d episodes (%s).", sentence, len(s.Episodes), strings.Join(s.Episodes, "; "))
 	case len(s.Story.Faults) == 0:
 		return sentence + "."
 	}

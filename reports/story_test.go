@@ -62,14 +62,14 @@ func TestStoryOfACluster(t *testing.T) {
 	want := `broker-2 acknowledged message producer-1-7, but channel a never received it.
 The failure needs 2 faults (partition between broker-2 and broker-1, broker-3, 14.0 ms before the ack; wipe of broker-2, 6.0 ms after the ack).
 
-  0.001000 s  broker-2 becomes the leader of group 1
+  0.001000 s  broker-2 becomes the leader
   0.030000 s  partition between broker-2 and broker-1, broker-3: the network is split according to the shape parameter, and traffic between separated processes is silently dropped
   0.040000 s  producer-1 sends the message
   0.041000 s  broker-2 replicates the message to broker-1, but it does not arrive
   0.043000 s  broker-2 has synced the message to disk
   0.044000 s  producer-1 receives the ack for the message from broker-2
   0.050000 s  wipe of broker-2: the broker is killed, its data directory is emptied, and it is restarted with its old id
-  0.055000 s  broker-1 becomes the leader of group 1
+  0.055000 s  broker-1 takes over from broker-2 as the leader
   0.060000 s  the partition between broker-2 and broker-1, broker-3 ends
   0.070000 s  the wipe of broker-2 ends
   0.095000 s  violation: producer-1-7 is gone

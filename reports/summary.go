@@ -180,7 +180,7 @@ func (s *summary) addOverview() {
 	s.Prose(fact, "ran", s.identity())
 	s.Prose(fact, "client", s.run.Client.describe())
 	s.Prose(fact, "tested", s.describeTested())
-	s.addNotTested(service.Untested)
+	s.Names(Always, "not tested", s.notTested(service.Untested))
 	s.List(caveat, "warning", 2, s.warnings())
 	s.Prose(caveat, "assumes", s.run.Assumes)
 	s.Prose(fact, "topics", describeTwin(s.run.Setup))
@@ -248,8 +248,8 @@ func (s *summary) describeTested() string {
 	return DescribeTested(list, s.run.Faults)
 }
 
-// addNotTested names the hazards, the service's classes of faults, and all else that the run did not test.
-func (s *summary) addNotTested(classes []string) {
+// notTested names the hazards, the service's classes of faults, and all else that the run did not test.
+func (s *summary) notTested(classes []string) []string {
 	names := s.run.hazards(s.verdict).Untested().names()
 	if s.failedBeforeTheCheckForLoss() && len(names) > 0 {
 		names = []string{"the remaining hazards, because " + endedBeforeTheCheck}
@@ -257,6 +257,11 @@ func (s *summary) addNotTested(classes []string) {
 	if s.outcome != Failed { // the gaps name the same in other words, and a failure needs the room
 		names = append(names, classes...)
 	}
+	return gap.AddNames(names, s.gaps())
+}
+
+// gaps returns what the run did not test, apart from the hazards.
+func (s *summary) gaps() []gap.Gap {
 	gaps := slices.Concat(s.run.notTested(s.verdict), s.service.Gaps())
 	for _, o := range s.run.Omissions {
 		gaps = append(gaps, o.Gap())
@@ -264,7 +269,7 @@ func (s *summary) addNotTested(classes []string) {
 	if s.outcome == Failed { // a failure ends the plan early
 		gaps = slices.DeleteFunc(gaps, func(g gap.Gap) bool { return g.Cause == gap.Missed || g.Cause == gap.NoEffect })
 	}
-	s.Names(Always, "not tested", gap.AddNames(names, gaps))
+	return withoutRepeats(gaps, func(g gap.Gap) string { return g.Name + g.Reason })
 }
 
 // warnings returns what went wrong without violating a property, and what limits the result.

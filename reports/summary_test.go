@@ -181,7 +181,7 @@ func TestOmissionsAreInTheSummaryTheVerdictAndThePage(t *testing.T) {
 		summaryText(t, run, verdict, SummaryOptions{Verbose: true}): "crash: It loses <data>. To test it: --set restore=crash",
 		summaryText(t, run, verdict, SummaryOptions{}):              "not tested crash, slow-disk",
 		string(line):             `"switch":"--set restore=crash","restores":["faults.0.kind=kill"]`,
-		string(renderPage(t, s)): "It loses &lt;data&gt;. To test it: <code>--set restore=crash</code>",
+		string(renderPage(t, s)): "It loses &lt;data&gt;. To test it: --set restore=crash",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in:\n%.2000s", want, text)

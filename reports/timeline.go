@@ -85,6 +85,7 @@ type mark struct {
 	X, W  string
 	Class string
 	Label string
+	Line  int // the line of the label, from 0
 	Title string
 	Href  string // fragment within the page; empty for none
 }

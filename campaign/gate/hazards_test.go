@@ -160,7 +160,7 @@ func TestHazardsThatFailedRunsDidNotReachHaveOneReason(t *testing.T) {
 	var page bytes.Buffer
 	must(t, HTML(&page, decided(t, targetWith("seeds: 1"), today, campaignOf(failed)), func(string) string { return "" }))
 	text := page.String()
-	if strings.Contains(text, "No run showed") || strings.Contains(text, "To test it, run more seeds") || !strings.Contains(text, "hazards not reached") {
+	if strings.Contains(text, "No run showed") || strings.Contains(text, "To test it, run more seeds") || strings.Contains(text, "run more seeds, or") || !strings.Contains(text, "hazards not reached") {
 		t.Errorf("the page is:\n%s", text)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"pestle/internal/format"
+	"pestle/internal/gap"
 	"pestle/reports"
 	"pestle/reports/page"
 	"pestle/reports/subject"
@@ -39,6 +40,7 @@ type view struct {
 	Open, Allowed, Held     []row // checks that did not pass, exceptions in force, and the rest
 	Judged                  []judgedRow
 	NotTested               []subject.Gap
+	Untested                []string // the names of those gaps
 	Caveat                  string
 }
 
@@ -61,6 +63,7 @@ type judgedRow struct {
 // report relative to the page, or "" if there is none to link to.
 func HTML(w io.Writer, d Decision, report func(dir string) string) error {
 	v := view{Look: page.NewLook(), Decision: d, Glyph: page.Glyph(string(d.Status)), Headline: format.UpperFirst(headline(d)), Faults: faultLine(d), NotTested: d.notTested(), Caveat: d.untested().Caveat()}
+	v.Untested = gap.AddNames(nil, v.NotTested)
 	about := map[string]string{}
 	for _, rule := range Rules() {
 		about[rule.Name] = rule.About

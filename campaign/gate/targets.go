@@ -158,7 +158,11 @@ func (g *evaluator) checkProperty(t Target, slug string, of []part, wanted int64
 	if _, others := countRuns(of); checked < wanted && applicable > checked && others == "" {
 		text += fmt.Sprintf("; inconclusive in %s%s", format.Counted(applicable-checked, "run"), why)
 	}
-	g.check(checked >= wanted, ruleProperty, reports.Inconclusive, t.At, subject, "run more seeds, or a scenario that exercises the property", "%s", text)
+	next := "run more seeds, or a scenario that exercises the property"
+	if len(g.openViolations(of)) > 0 {
+		next = "fix the findings, because a failed run can end before it checks this property"
+	}
+	g.check(checked >= wanted, ruleProperty, reports.Inconclusive, t.At, subject, next, "%s", text)
 }
 
 func (g *evaluator) checkExposure(t Target, of []part) {

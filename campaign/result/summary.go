@@ -153,11 +153,10 @@ func (s *printout) addOverview() {
 	if c.Status == reports.Failed { // the cause matters more
 		caveat = reports.Useful
 	}
-	var ran, untested, warnings, assumes []string
+	var ran, warnings, assumes []string
 	var measured []figures.Figures
 	for _, scenario := range c.Scenarios {
 		ran = append(ran, scenario.describeRuns())
-		untested = append(untested, scenario.untested(len(c.Scenarios) > 1)...)
 		warnings = append(warnings, scenario.Warnings.Lines()...)
 		assumes = append(assumes, scenario.Assumes...)
 		if f := scenario.ShownFigures(); f != nil {
@@ -170,7 +169,7 @@ func (s *printout) addOverview() {
 	}
 	s.List(reports.Wanted, "ran", 1, ran)
 	s.Prose(reports.Wanted, "tested", c.describeTested())
-	s.Names(reports.Always, "not tested", untested)
+	s.Names(reports.Always, "not tested", c.Untested())
 	warnings = slices.DeleteFunc(append(c.warningsAboutRuns(), warnings...), func(text string) bool { return text == "" })
 	s.List(caveat, "warning", 1, warnings)
 	s.Prose(caveat, "assumes", strings.Join(slices.Compact(slices.Sorted(slices.Values(assumes))), "; "))
@@ -207,6 +206,14 @@ func (c Campaign) describeTested() string {
 		hazards = c.Scenarios[0].Hazards
 	}
 	return reports.DescribeTested(hazards, &c.FaultSummary)
+}
+
+// Untested names the hazards and all else that the campaign did not test.
+func (c Campaign) Untested() (names []string) {
+	for _, s := range c.Scenarios {
+		names = append(names, s.untested(len(c.Scenarios) > 1)...)
+	}
+	return names
 }
 
 // untested names the hazards and all else that a scenario's runs did not test. It can name the scenario too.

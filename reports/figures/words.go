@@ -23,8 +23,8 @@ func (f Figures) Items() []Item {
 		{format.Number(f.Duplicated), "duplicated"},
 		{format.Number(f.Abandoned), "abandoned"},
 		{outage, "longest outage"},
-		{Span(f.Latency.P50), "p50 latency"},
-		{Span(f.Latency.P99), "p99 latency"},
+		{f.Latency.Describe(f.Latency.P50), "p50 latency"},
+		{f.Latency.Describe(f.Latency.P99), "p99 latency"},
 		{f.throughput(), "throughput"},
 	}
 }
@@ -38,6 +38,14 @@ func Span(ns int64) string {
 		return "given up"
 	}
 	return format.Span(ns)
+}
+
+// Describe formats one of the percentiles. If its message was abandoned, the slowest ack is its lower bound.
+func (l Latency) Describe(percentile int64) string {
+	if percentile == GivenUp && l.Slowest > 0 {
+		return "> " + format.Span(l.Slowest)
+	}
+	return Span(percentile)
 }
 
 // DescribeLost returns the number of lost messages, or its lower bound.
@@ -115,7 +123,7 @@ func (f Figures) DescribeOutage() string {
 	if *f.Recovery == *f.Outage {
 		return f.Outage.String()
 	}
-	return f.Outage.describeWait() + "; at most " + format.Span(f.Recovery.Counted) + " of any wait counts toward a policy's recovery"
+	return f.Outage.DescribeWait() + "; at most " + format.Span(f.Recovery.Counted) + " of any wait counts toward a policy's recovery"
 }
 
 // String returns the percentiles and the slowest acknowledgement.
@@ -126,12 +134,13 @@ func (l Latency) String() string {
 // String says who waited for how long, and how much of that counts.
 func (o Outage) String() string {
 	if counted := format.Span(o.Counted); counted != format.Span(o.Wait) {
-		return o.describeWait() + ", of which " + counted + " counts"
+		return o.DescribeWait() + ", of which " + counted + " counts"
 	}
-	return o.describeWait()
+	return o.DescribeWait()
 }
 
-func (o Outage) describeWait() string {
+// DescribeWait says who waited for how long, and after what.
+func (o Outage) DescribeWait() string {
 	text := fmt.Sprintf("%s waited %s after %s of %s", o.Producer, format.Span(o.Wait), o.Kind, o.Target)
 	if o.Episode > 0 { // several of its faults may have acted together
 		text = fmt.Sprintf("%s waited %s in episode %d", o.Producer, format.Span(o.Wait), o.Episode)

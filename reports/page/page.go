@@ -61,12 +61,13 @@ func Parse(name, text string) *template.Template {
 	return template.Must(template.New(name).Funcs(functions).Parse(hazardsText + figuresText + text))
 }
 
-// hazardsText defines the template "hazards", which every page has. Its data is a reports.Hazards.
+// hazardsText defines the templates that say what was tested: "hazards" for a reports.Hazards, "gaps" for a list
+// of gaps, and "not tested" for the names of both.
 //
 //go:embed hazards.html.tmpl
 var hazardsText string
 
-// figuresText defines the template "figures". Its data is a figures.Figures.
+// figuresText defines the templates "figures" and "policy times". Their data is a figures.Figures.
 //
 //go:embed figures.html.tmpl
 var figuresText string

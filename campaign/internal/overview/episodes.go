@@ -102,7 +102,13 @@ func newEpisodeTable(scenario string, counts []result.EpisodeCount) episodeTable
 
 // addColumns gives the table the columns that have an episode, and returns them in order. All would not fit on a page.
 func (t *episodeTable) addColumns(counts []result.EpisodeCount) (columns []episodeColumn) {
-	for _, blow := range faults.MainFaults() {
+	blows := faults.MainFaults()
+	for _, e := range counts {
+		if !slices.Contains(blows, e.Blow) { // a repair has further ones
+			blows = append(blows, e.Blow)
+		}
+	}
+	for _, blow := range blows {
 		var met []faults.Evidence
 		for _, queue := range []faults.Evidence{faults.Empty, faults.Publishing, faults.Waiting, faults.Held, faults.Delayed, faults.Large} {
 			if slices.ContainsFunc(counts, func(e result.EpisodeCount) bool { return e.Blow == blow && e.Queue == queue }) {

@@ -37,3 +37,11 @@ func TestASimulatedFailureHasItsEpisodeListedAndItsRunLinked(t *testing.T) {
 		t.Errorf("the directories are %q and %q", saved, other)
 	}
 }
+
+func TestEveryMainFaultHasAColumn(t *testing.T) {
+	var partition result.EpisodeCount
+	partition.Blow, partition.Queue, partition.Victim = faults.Partition, faults.Waiting, faults.VictimLeader
+	if cells := newEpisodeTable("s", []result.EpisodeCount{partition}).Rows[0].Cells; len(cells) != 1 || cells[0].Victims != "L" {
+		t.Errorf("the cells are %+v", cells)
+	}
+}

@@ -87,7 +87,7 @@ func hasPage(dir string, r result.Record) bool {
 }
 
 func (row *runRow) setFigures(f *figures.Figures) {
-	row.Lost, row.P99 = f.DescribeLost(), figures.Span(f.Latency.P99)
+	row.Lost, row.P99 = f.DescribeLost(), f.Latency.Describe(f.Latency.P99)
 	if f.Outage != nil {
 		row.Outage = format.Span(f.Outage.Wait)
 	}

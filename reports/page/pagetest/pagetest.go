@@ -14,12 +14,21 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
+	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
-	"testing"
 
 	"pestle/reports/page"
 )
+
+// T is the part of a test that the checks need, so that a script can use them too.
+type T interface {
+	Helper()
+	Errorf(format string, args ...any)
+	Fatalf(format string, args ...any)
+}
 
 // Element is one start tag of a page.
 type Element struct {
@@ -29,7 +38,7 @@ type Element struct {
 
 // Parse returns a page's elements and fails the test unless they are properly nested and
 // closed, as in XML. Attributes without a value are allowed.
-func Parse(t *testing.T, content []byte) []Element {
+func Parse(t T, content []byte) []Element {
 	t.Helper()
 	for _, code := range []string{page.Style, page.Script} { // remove CSS and JavaScript, which are not markup
 		content = bytes.Replace(content, []byte(code), nil, 1)
@@ -74,7 +83,7 @@ func Parse(t *testing.T, content []byte) []Element {
 // Alone checks that a page is self-contained, and returns its elements. IDs must be unique,
 // internal links must resolve, the callback must accept every external link, and no element
 // or attribute may load or run anything.
-func Alone(t *testing.T, content []byte, allowed func(link string) bool) []Element {
+func Alone(t T, content []byte, allowed func(link string) bool) []Element {
 	t.Helper()
 	elements := Parse(t, content)
 	ids, count := map[string]bool{}, map[string]int{}
@@ -106,7 +115,7 @@ func Alone(t *testing.T, content []byte, allowed func(link string) bool) []Eleme
 				}
 			case attr == "href":
 				if !allowed(value) {
-					t.Errorf("a link leaves the directory: %s", value)
+					t.Errorf("a link leads to no file of the result: %s", value)
 				}
 			case attr == "aria-labelledby" || attr == "aria-describedby":
 				if !ids[value] {
@@ -118,4 +127,31 @@ func Alone(t *testing.T, content []byte, allowed func(link string) bool) []Eleme
 		}
 	}
 	return elements
+}
+
+// Read returns the visible text of a page's file. The page must pass Alone, and each of its relative links must
+// lead to a file, and to an element if it names one.
+func Read(t T, path string) string {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatalf("%v", err)
+	}
+	Alone(t, content, func(link string) bool { return resolves(filepath.Dir(path), link) })
+	_, body, _ := strings.Cut(string(content), "<body>")
+	body, _, _ = strings.Cut(body, "<script>")
+	return Text(body)
+}
+
+func resolves(dir, link string) bool {
+	address, err := url.Parse(link)
+	if err != nil || address.IsAbs() {
+		return err == nil
+	}
+	content, err := os.ReadFile(filepath.Join(dir, address.Path))
+	namesElement := address.Fragment != "" && filepath.Ext(address.Path) == ".html"
+	if err != nil || !namesElement {
+		return err == nil
+	}
+	return bytes.Contains(content, []byte(` id="`+address.Fragment+`"`))
 }
