@@ -13,6 +13,7 @@ import (
 	"pestle/campaign/archive"
 	"pestle/campaign/result"
 	"pestle/campaign/stored"
+	"pestle/checker"
 	"pestle/reports"
 	"pestle/reports/page/pagetest"
 )
@@ -82,6 +83,19 @@ func TestAStoppedCampaignIsNoPass(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text := pagetest.Text(fetch(t, open(t, folder, "").URL, http.StatusOK)); !strings.Contains(text, "harness error night orders in sim: not installed") {
+		t.Error(text)
+	}
+}
+
+func TestAPassingCampaignIsListedWithItsGaps(t *testing.T) {
+	folder := t.TempDir()
+	dir := filepath.Join(folder, "night")
+	write(t, filepath.Join(dir, stored.ResultsName), identity)
+	scenario := result.Scenario{Runs: result.Outcomes{Done: 1}, Hazards: reports.Hazards{{Name: "power-loss", Status: checker.HazardUntested}}}
+	if err := result.Write(dir, result.Campaign{Schema: result.Schema, Status: reports.Passed, Scenarios: []result.Scenario{scenario}}); err != nil {
+		t.Fatal(err)
+	}
+	if text := pagetest.Text(fetch(t, open(t, folder, "").URL, http.StatusOK)); !strings.Contains(text, "not tested: power-loss") {
 		t.Error(text)
 	}
 }

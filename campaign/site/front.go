@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"pestle/campaign/archive"
@@ -67,6 +68,7 @@ type campaign struct {
 	When                            string
 	Error                           string // the harness error that stopped the campaign, if any
 	Findings                        []campaignFinding
+	Untested                        string // what a campaign that passed did not test
 
 	Total int64  // number of runs that it was asked for; 0 if unknown
 	Left  string // expected time until its last run ends; "" if unknown
@@ -270,6 +272,9 @@ func (v *front) campaign(dir, name string, changed, now time.Time) {
 		worst, c.Error = summary.Status, summary.Error
 	} else if worst == reports.Passed && c.State == "interrupted" {
 		worst = reports.Inconclusive
+	}
+	if worst == reports.Passed && c.State == "done" {
+		c.Untested = strings.Join(summary.Untested(), ", ")
 	}
 	c.Outcome, c.Word = string(worst), page.StatusWord(string(worst))
 	for _, f := range result.File(records) {

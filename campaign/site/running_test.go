@@ -45,4 +45,5 @@ func TestACampaignRunsForAsLongAsItHoldsItsLock(t *testing.T) {
 	has("1 of 9 finished about 1 h 30 min left")
 	lock.Close()
 	has("interrupted")
+	has("1 of 9 planned runs finished")
 }
