@@ -12,6 +12,7 @@ import (
 	"pestle/antithesis"
 	"pestle/compose"
 	"pestle/internal/testsize"
+	"pestle/reports/page/pagetest"
 	"pestle/run/quiet"
 )
 
@@ -42,6 +43,7 @@ func TestScripts(t *testing.T) {
 	cache := t.TempDir()
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true,
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"page": printPage},
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("XDG_CACHE_HOME", cache)
 			env.Setenv("GOGC", "400") // most commands then end before their first garbage collection
@@ -66,3 +68,20 @@ func TestScripts(t *testing.T) {
 		},
 	})
 }
+
+// printPage is the script command "page FILE". It checks a page's markup and links, and prints its text as one line.
+func printPage(script *testscript.TestScript, isNegated bool, args []string) {
+	if isNegated || len(args) != 1 {
+		script.Fatalf("usage: page FILE")
+	}
+	text := pagetest.Read(scriptTest{script}, script.MkAbs(args[0]))
+	_, err := fmt.Fprintln(script.Stdout(), text)
+	script.Check(err)
+}
+
+// scriptTest ends a script at the first error in a page.
+type scriptTest struct{ *testscript.TestScript }
+
+func (scriptTest) Helper() {}
+
+func (s scriptTest) Errorf(format string, args ...any) { s.Fatalf(format, args...) }
