@@ -23,7 +23,8 @@ func TestTheTimelineOfAClusterSaysWhoLedAndWhoTookOver(t *testing.T) {
 	run, verdict := c.fails(checker.NoDataLoss, lossOf(quoted))
 	story, _ := NewStory(run, verdict, c.events)
 	text := strings.Join(story.Lines(), "\n")
-	if story.Steps[0].Text != "broker-1 is the leader" || strings.Count(text, "broker-2 is seen to have taken over from broker-1") != 1 || strings.Contains(text, "broker-3") {
+	hasOneChange := strings.Count(text, "taken over") == 1 && strings.Contains(text, "broker-2 is seen to have taken over from broker-1")
+	if story.Steps[0].Text != "broker-1 is the leader" || !hasOneChange || strings.Contains(text, "broker-3") {
 		t.Errorf("the timeline is:\n%s", text)
 	}
 }

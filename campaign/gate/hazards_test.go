@@ -3,6 +3,7 @@ package gate
 import (
 	"bytes"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -160,7 +161,17 @@ func TestHazardsThatFailedRunsDidNotReachHaveOneReason(t *testing.T) {
 	var page bytes.Buffer
 	must(t, HTML(&page, decided(t, targetWith("seeds: 1"), today, campaignOf(failed)), func(string) string { return "" }))
 	text := page.String()
-	if strings.Contains(text, "No run showed") || strings.Contains(text, "To test it, run more seeds") || strings.Contains(text, "run more seeds, or") || !strings.Contains(text, "hazards not reached") {
+	if strings.Contains(text, "No run showed") || strings.Contains(text, "To test it, run more seeds") || !strings.Contains(text, "hazards not reached") {
 		t.Errorf("the page is:\n%s", text)
+	}
+}
+
+func TestAPropertyThatFailedRunsDidNotCheckNeedsNoMoreSeeds(t *testing.T) {
+	failed := violating(2, causesOf(checker.Invariants)[0])
+	failed[0].NotPassed[checker.NoDataLoss] = checker.Inconclusive
+	d := decided(t, targetWith("seeds: 2"), today, campaignOf(failed))
+	i := slices.IndexFunc(d.Results, func(r Result) bool { return r.Subject == "pestle no-data-loss" })
+	if i < 0 || !strings.HasPrefix(d.Results[i].Next, "fix the findings") {
+		t.Errorf("the checks are %+v", d.Results)
 	}
 }

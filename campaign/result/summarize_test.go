@@ -366,3 +366,14 @@ func TestHeadlineSaysNoFailureOnlyIfSomeRunsPassed(t *testing.T) {
 		}
 	}
 }
+
+func TestTheShortSummaryOfAPassNamesWhatWasNotTested(t *testing.T) {
+	passed := Record{Scenario: "tiny", Seed: 1, Outcome: reports.Passed, Judged: true, Hazards: []checker.Hazard{{Name: "power-loss"}}}
+	var b strings.Builder
+	if err := Summary(&b, "out", Summarize(about(1), []Record{passed}), false); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(b.String(), "\nnot tested power-loss\n") {
+		t.Errorf("the summary is:\n%s", &b)
+	}
+}
