@@ -36,14 +36,14 @@ func sample() result.Campaign {
 		},
 		Findings: []result.Finding{
 			{
-				Fingerprint: "139fe18d", Property: checker.NoDataLoss, Class: checker.Safety, Cause: "acked but neither consumed nor stored by the end of the drain",
+				Fingerprint: "139fe18d", Property: checker.NoDataLoss, Class: checker.Safety, Cause: "acked but neither consumed nor stored by the end of the drain", WorstIn: 1012,
 				Rate: rate.Of(1_012, 3_995), PerWhere: []result.Where{{Scenario: "first-light", Rate: rate.Of(1_011, 1_995)}, {Scenario: "swarm", Rate: rate.Of(1, 2_000)}},
 				AlsoSeen: []result.Symptom{{Property: checker.ConsumerProgress, Cause: "message of a quiet window not consumed in time", Runs: 7, Scenario: "swarm", Seed: 3}},
 				First:    example("first-light", 1, 281_624), Shortest: example("swarm", 5, 12_886),
 				Story: &result.Story{Dir: "runs/139fe18d-shrunk", Command: "pestle replay runs/139fe18d-shrunk", Told: "broker-1 acknowledged message producer-1-2, and it is gone. It takes a kill of broker-1.", Faults: 1, Messages: 3, WasFaults: 17, WasMessages: 8_173, TraceHash: "00112233aabbccdd"},
 			},
 			{
-				Fingerprint: "0badcafe", Property: checker.MessageOrdering, Class: checker.Safety, Cause: "first deliveries against the order of acks",
+				Fingerprint: "0badcafe", Property: checker.MessageOrdering, Class: checker.Safety, Cause: "first deliveries against the order of acks", WorstIn: 1,
 				Rate: rate.Of(1, 3_995), PerWhere: []result.Where{{Scenario: "first-light", Rate: rate.Of(1, 1_995)}}, AlsoSeen: []result.Symptom{},
 				First: example("first-light", 77, 281_000), Shortest: example("first-light", 77, 281_000),
 				Story: &result.Story{Error: "the time was up before it failed again"},
