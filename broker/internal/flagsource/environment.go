@@ -29,7 +29,7 @@ const (
 
 var (
 	// otherVariable matches the variables of Pestle's other commands, scripts and tests.
-	otherVariable = regexp.MustCompile(`^PESTLE_(TOKEN|TOKEN_FILE|STATE|DRAIN_WITHIN|QUIET_DIR|PROCESS_TREE|VERSION|REF|REPOSITORY|CHECKOUT|MAINTAINER|(NSQD|SIM|TEST)_.*)=`)
+	otherVariable = regexp.MustCompile(`^PESTLE_(TOKEN|TOKEN_FILE|COMPOSE|STATE|DRAIN_WITHIN|QUIET_DIR|PROCESS_TREE|VERSION|REF|REPOSITORY|CHECKOUT|MAINTAINER|(NSQD|SIM|TEST)_.*)=`)
 
 	// linkVariable matches the variables that Kubernetes and Docker links inject for a
 	// service whose name starts with pestle. Some have the name of a flag: a service

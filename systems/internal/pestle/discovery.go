@@ -17,7 +17,7 @@ func (System) Companions(at systems.Site) ([]systems.Companion, error) {
 		return nil, nil
 	}
 	flags, err := nsq.LookupdFlags(at)
-	return []systems.Companion{{Name: nsq.LookupdName, Command: systems.Command{Args: append([]string{at.Program, "lookupd"}, flags...)}}}, err
+	return []systems.Companion{{Name: nsq.LookupdName, Command: withoutUsersSettings(append([]string{at.Program, "lookupd"}, flags...))}}, err
 }
 
 // discoveryFlags returns the flags with which consumers can discover a node.

@@ -95,7 +95,13 @@ func (s System) Command(n systems.Node, at systems.Site) (systems.Command, error
 	if t.Plant != "" {
 		args = append(args, "--plant="+t.Plant)
 	}
-	return systems.Command{Args: args}, nil
+	return withoutUsersSettings(args), nil
+}
+
+// withoutUsersSettings returns the command of a server that ignores the PESTLE_ variables of the user's
+// shell. They would change a result, and the run would not record them.
+func withoutUsersSettings(args []string) systems.Command {
+	return systems.Command{Args: args, Env: []string{"PESTLE_IGNORE_ENVIRONMENT=1"}}
 }
 
 // cluster returns the value of a node's --cluster flag: the initial members and, for a node

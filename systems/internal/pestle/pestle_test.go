@@ -3,6 +3,7 @@ package pestle
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -136,6 +137,9 @@ func TestCommand(t *testing.T) {
 		got, err := New(c.of).Command(at.Nodes[c.number-1], at)
 		if err != nil || strings.Join(got.Args, " ") != c.want {
 			t.Errorf("%s: %v\n got %s\nwant %s", c.what, err, strings.Join(got.Args, " "), c.want)
+		}
+		if !slices.Contains(got.Env, "PESTLE_IGNORE_ENVIRONMENT=1") {
+			t.Errorf("%s takes settings from the user's variables", c.what)
 		}
 	}
 }
