@@ -71,7 +71,7 @@ func TestReportShowsTheFailureTimeline(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, v, failed := reports.Subject(result.Verdict)
-		drawn := strings.Contains(string(text), "broker-1 acknowledged message "+v.ID+", but channel "+v.Channel+" never received it.")
+		drawn := strings.Contains(string(text), "broker-1 acknowledged message "+v.ID+", but channel &#34;"+v.Channel+"&#34; never received it.")
 		if drawn != failed || drawn != (row.outcome == reports.Failed) {
 			t.Errorf("durability %s, seed 1: the story of %s is told: %v", row.durability, v.ID, drawn)
 		}

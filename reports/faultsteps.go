@@ -21,8 +21,15 @@ func (t *storyBuilder) addFault(f *effectiveFault, all bool) {
 	}
 	t.steps = append(t.steps, f.beginning())
 	if f.to > f.from && !f.forGood {
-		t.steps = append(t.steps, newStep(f.to, StepFaultEnded, f.processes(), "the "+f.name()+" ends"))
+		t.steps = append(t.steps, newStep(f.to, StepFaultEnded, f.processes(), f.describeEnd()))
 	}
+}
+
+func (f *effectiveFault) describeEnd() string {
+	if killed := f.processes(); f.kind == string(faults.Kill) && len(killed) == 1 {
+		return killed[0] + " starts again"
+	}
+	return "the " + f.name() + " ends"
 }
 
 // laterThreats returns the faults that may have destroyed a message after it was last seen.

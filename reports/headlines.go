@@ -2,6 +2,7 @@ package reports
 
 import (
 	"cmp"
+	"strconv"
 	"strings"
 
 	"pestle/checker"
@@ -50,9 +51,9 @@ func (t *storyBuilder) describeLoss(v checker.Violation) string {
 	case v.Code == checker.CauseMissingOnReplica:
 		return ", but a replica that counts as up to date does not have it"
 	case v.Code == checker.CauseDuplicateAckLost:
-		return " as a duplicate, but channel " + v.Channel + " never received it"
+		return " as a duplicate, but channel " + strconv.Quote(v.Channel) + " never received it"
 	case v.Channel != "" && !came:
-		return ", but channel " + v.Channel + " never received it"
+		return ", but channel " + strconv.Quote(v.Channel) + " never received it"
 	}
 	return ", but it was lost"
 }

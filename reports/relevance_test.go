@@ -121,7 +121,7 @@ func TestATimelineSaysWhetherAKilledConsumerStartsAgain(t *testing.T) {
 	}
 	want := []string{
 		"kill of consumer-a-1: the process is killed with SIGKILL and restarted",
-		"the kill of consumer-a-1 ends",
+		"consumer-a-1 starts again",
 		"kill of consumer-a-1: the process is killed with SIGKILL, and does not start again",
 		"violation: stuck",
 	}

@@ -179,6 +179,16 @@ func (s *Screen) Names(need Need, label string, names []string) {
 	}})
 }
 
+// NotTested adds the names of the gaps. Those that are no hazard, and that most results have, get plain words.
+func (s *Screen) NotTested(names []string) {
+	plain := strings.NewReplacer("other-faults", "other kinds of fault", "crash-at-file-operation", "a crash at each file operation")
+	var shown []string
+	for _, name := range names {
+		shown = append(shown, plain.Replace(name))
+	}
+	s.Names(Always, "not tested", shown)
+}
+
 // timeline adds a title and at most mostSteps of a story's steps, or fewer if there is less room. culprits are
 // the processes that the violation is about, if it names any.
 func (s *Screen) timeline(need Need, title string, story Story, mostSteps int, culprits ...string) {

@@ -59,7 +59,7 @@ func TestStoryOfACluster(t *testing.T) {
 	if !ok {
 		t.Fatal("there is none")
 	}
-	want := `broker-2 acknowledged message producer-1-7, but channel a never received it.
+	want := `broker-2 acknowledged message producer-1-7, but channel "a" never received it.
 The failure needs 2 faults (partition between broker-2 and broker-1, broker-3, 14.0 ms before the ack; wipe of broker-2, 6.0 ms after the ack).
 
   0.001000 s  broker-2 becomes the leader

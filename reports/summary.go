@@ -180,7 +180,7 @@ func (s *summary) addOverview() {
 	s.Prose(fact, "ran", s.identity())
 	s.Prose(fact, "client", s.run.Client.describe())
 	s.Prose(fact, "tested", s.describeTested())
-	s.Names(Always, "not tested", s.notTested(service.Untested))
+	s.NotTested(s.notTested(service.Untested))
 	s.List(caveat, "warning", 2, s.warnings())
 	s.Prose(caveat, "assumes", s.run.Assumes)
 	s.Prose(fact, "topics", describeTwin(s.run.Setup))

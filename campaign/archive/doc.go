@@ -20,6 +20,7 @@
 // line, a finding has one of these states:
 //
 //	new       seen in the newest campaign, and never before
+//	returned  seen in the newest campaign, after it had counted as resolved
 //	ongoing   seen in the newest campaign, and before
 //	rare      not seen in the newest campaign, but too few clean runs have followed
 //	resolved  enough clean runs have followed that it is at most 5 % likely to remain

@@ -69,7 +69,7 @@ type Progress struct {
 	Overloaded   int64         // those of them that a busy machine spoiled
 	Errors       int64         // finished runs with a harness error
 	Fingerprints int           // distinct failures (property and cause) seen so far
-	Findings     int           // findings of the failed runs so far
+	Findings     int           // findings of the failed runs so far, without the secondary ones
 	PerRun       time.Duration // average time between two finished runs; 0 until a run has finished
 	Left         time.Duration // expected time until the last run or the budget ends; 0 if unknown
 	Doing        string        // current post-processing step, such as shrinking; "" while seeds are running
@@ -512,7 +512,8 @@ func (f *fleet) show(doing, detail string) {
 		return
 	}
 	if p.Failed >= f.regroupAt { // grouping reads every record, so a large campaign does it less often
-		p.Findings, f.regroupAt = len(result.File(f.Records)), p.Failed+1+p.Failed/50
+		independent := slices.DeleteFunc(result.File(f.Records), func(x result.Filed) bool { return x.IsSecondary })
+		p.Findings, f.regroupAt = len(independent), p.Failed+1+p.Failed/50
 	}
 	shown := *p
 	shown.Done = done

@@ -53,8 +53,12 @@ func TestProgressCountsFindingsAsTheSummaryDoes(t *testing.T) {
 	var got Progress
 	f := &fleet{Options: Options{From: 1, Seeds: 2, Progress: func(p Progress) { got = p }}, shown: map[[3]string]bool{}}
 	f.addRecord(result.Record{Seed: 1, Outcome: reports.Failed, Violations: []result.Violation{{Property: "no-data-loss", Cause: "lost"}, {Property: "drain", Cause: "stuck"}}})
+	if f.show("", ""); got.Findings != 1 {
+		t.Errorf("%d findings in a run whose second cause may follow from the first", got.Findings)
+	}
+	f.addRecord(result.Record{Seed: 2, Outcome: reports.Failed, Violations: []result.Violation{{Property: "drain", Cause: "stuck"}}})
 	if f.show("", ""); got.Findings != 2 {
-		t.Errorf("%d findings in a run with two causes", got.Findings)
+		t.Errorf("%d findings after the second cause occurred alone", got.Findings)
 	}
 }
 

@@ -132,6 +132,8 @@ type Result struct {
 	Accept    string `json:"accept,omitempty"`    // for a gap, what the policy's target needs to release without the test
 
 	Explanation *reports.Explanation `json:"explanation,omitempty"` // for a violation, what led to it in that run
+
+	story string // what happened in the smallest run, if Next replays that
 }
 
 // Remarks returns the suspects and the hints, each as a label and its text.

@@ -72,29 +72,32 @@ func (c *Campaign) pointTo(r *Result, k kind, e result.Example) {
 	if !kept && !onlyThePlanRepeats {
 		return
 	}
-	exact := c.exactOr(e.Dir, k)
-	r.Next = page.ReplayCommand(filepath.Join(c.Dir, exact))
-	if exact == e.Dir && c.HasRealProcesses(e.Scenario) {
+	r.Next = page.ReplayCommand(filepath.Join(c.Dir, e.Dir))
+	if c.HasRealProcesses(e.Scenario) {
 		r.Next = cmp.Or(r.Explanation.EpisodeCommand(filepath.Join(c.Dir, e.Dir)), r.Next)
 	}
 	if run.fingerprint != "" {
 		r.Report = filepath.Join(c.Dir, e.Dir, rundir.ReportName)
 	}
+	if f := c.shrunkFindingOf(e.Dir, k); f != nil { // as in the campaign's own summary
+		smallest := filepath.Join(c.Dir, f.Story.Dir)
+		r.Next, r.Report = page.ReplayCommand(smallest), filepath.Join(smallest, rundir.ReportName)
+		r.story = cmp.Or(f.Headline(), f.ShrunkStory())
+	}
 }
 
-// exactOr returns the simulated reproduction of the finding that a run with real processes is an
-// example of. If the gate has none, it returns that run.
-func (c *Campaign) exactOr(dir string, k kind) string {
-	for _, f := range c.Findings {
+// shrunkFindingOf returns the finding that a run is an example of, if the gate has its smallest run.
+func (c *Campaign) shrunkFindingOf(dir string, k kind) *result.Finding {
+	for i, f := range c.Findings {
 		isExample := dir == f.First.Dir || dir == f.Shortest.Dir
-		if !isExample || f.Fingerprint != k.fingerprint || f.Story == nil || f.Story.Simulation == nil {
+		if !isExample || f.Fingerprint != k.fingerprint || f.Story == nil {
 			continue
 		}
 		if filepath.IsLocal(f.Story.Dir) && stored.IsRunDir(filepath.Join(c.Dir, f.Story.Dir)) {
-			return f.Story.Dir
+			return &c.Findings[i]
 		}
 	}
-	return dir
+	return nil
 }
 
 // The words in a printed waiver that the user must replace.

@@ -55,12 +55,18 @@ func sentences(results []Result) (list []string) {
 func addCause(s *reports.Screen, d Decision, open []Result) {
 	worst := open[0]
 	s.Headline(d.Status, word(d.Status), format.UpperFirst(headline(d))+".", false)
-	s.Prose(reports.Always, "cause", cmp.Or(worst.Diagnosis, worst.Subject+": "+worst.Text))
+	check := worst.Subject + ": " + worst.Text
+	if worst.Rule == ruleSeeds {
+		check = "too few runs of " + check
+	}
+	s.Prose(reports.Always, "cause", cmp.Or(worst.story, worst.Diagnosis, check))
 	for _, line := range worst.Explanation.Lines() {
-		s.Prose(reports.Wanted, line[0], line[1])
+		if worst.story == "" || line[0] == "hint" { // a story follows a message of its own
+			s.Prose(reports.Wanted, line[0], line[1])
+		}
 	}
 	if worst.Diagnosis != "" {
-		s.Prose(reports.Wanted, "check", worst.Subject+": "+worst.Text)
+		s.Prose(reports.Wanted, "check", check)
 	}
 	// The list of what was not tested names the hazards, and a finding explains those that failed.
 	others := slices.DeleteFunc(slices.Clone(open[1:]), func(r Result) bool { return r.Rule == ruleHazard })
@@ -94,7 +100,7 @@ func addTested(s *reports.Screen, d Decision) {
 	}
 	s.List(fact, "ran", 1, ran)
 	s.Prose(fact, "tested", strings.Join(hazards, "; "))
-	s.Names(reports.Always, "not tested", gaps)
+	s.NotTested(gaps)
 	s.List(caveat, "warning", 2, slices.DeleteFunc(warnings, func(text string) bool { return text == "" }))
 	s.Prose(caveat, "assumes", d.assumes())
 }

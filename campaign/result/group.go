@@ -52,6 +52,7 @@ type Filed struct {
 	Code            string // identifier of the cause
 	FaultClass      string // see Violation
 	Runs            []*Record
+	IsSecondary     bool // see Finding.IsSecondary
 }
 
 // File returns the findings of some runs, in the order that the package comment describes.
@@ -62,7 +63,7 @@ func File(records []Record) []Filed {
 	}
 	var list []Filed
 	for _, g := range groupFailures(all) {
-		list = append(list, Filed{Property: g.property, Cause: g.cause, Code: g.code, FaultClass: g.faultClass, Runs: g.runs})
+		list = append(list, Filed{Property: g.property, Cause: g.cause, Code: g.code, FaultClass: g.faultClass, Runs: g.runs, IsSecondary: len(g.worst) == 0})
 	}
 	return list
 }

@@ -63,7 +63,7 @@ func newPrintout(dir string, c Campaign, color bool) *printout {
 		return s
 	}
 	f := c.Findings[0]
-	story := f.shrunkStory()
+	story := f.ShrunkStory()
 	s.Headline(c.Status, word, cmp.Or(f.Headline(), story, f.sentence()), color)
 	if story == "" || f.Headline() != "" { // a story follows a message of its own
 		words, log := reports.SplitDetail(f.First.Detail)
@@ -88,9 +88,9 @@ func newPrintout(dir string, c Campaign, color bool) *printout {
 	return s
 }
 
-// shrunkStory says what went wrong in the finding's smallest run, and which faults that needs. It returns "" if the
+// ShrunkStory says what went wrong in the finding's smallest run, and which faults that needs. It returns "" if the
 // finding was not shrunk.
-func (f Finding) shrunkStory() string {
+func (f Finding) ShrunkStory() string {
 	if f.Story == nil || f.Story.Error != "" {
 		return ""
 	}
@@ -169,7 +169,7 @@ func (s *printout) addOverview() {
 	}
 	s.List(reports.Wanted, "ran", 1, ran)
 	s.Prose(reports.Wanted, "tested", c.describeTested())
-	s.Names(reports.Always, "not tested", c.Untested())
+	s.NotTested(c.Untested())
 	warnings = slices.DeleteFunc(append(c.warningsAboutRuns(), warnings...), func(text string) bool { return text == "" })
 	s.List(caveat, "warning", 1, warnings)
 	s.Prose(caveat, "assumes", strings.Join(slices.Compact(slices.Sorted(slices.Values(assumes))), "; "))

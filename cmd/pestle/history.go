@@ -19,12 +19,14 @@ func historyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history [FOLDER]",
 		Short: "Track findings across campaigns",
-		Long: `History lists the findings of each scenario as new, ongoing, rare (absent from the
-newest campaign, but with too few clean runs since) or resolved. For rare and
-resolved findings it estimates the probability that the bug is still present. A run
-is clean if it belongs to a later campaign, was conclusive, and the finding's
-property held in it. The shards of a campaign count as one campaign. Replays
-and shrunk runs are listed under the settings of the original run.
+		Long: `History lists the findings of each scenario as new, returned (seen again after it
+was resolved), ongoing, rare (absent from the newest campaign, but with too few
+clean runs since) or resolved. For rare and resolved findings it estimates the
+probability that the bug is still present. A run is clean if it belongs to a later
+campaign, was conclusive, and the finding's property held in it. The shards of a
+campaign count as one campaign.
+
+Replays and shrunk runs are listed under the settings of the original run.
 
 FOLDER is the directory that contains the campaigns (default "runs"). Their results
 are stored in FOLDER/history.db and remain there after a campaign's directory is

@@ -91,7 +91,7 @@ func (f Figures) DescribeLongestWait() string {
 	if o == nil {
 		return ""
 	}
-	text := "the longest wait for an ack was " + format.Span(o.Wait)
+	text := "a producer got no ack for up to " + format.Span(o.Wait)
 	if o.Episode > 0 {
 		text += fmt.Sprint(", in episode ", o.Episode)
 	} else {
