@@ -28,13 +28,19 @@ type cluster struct {
 }
 
 func newCluster() *cluster {
-	c := &cluster{tracker: promise.New(0), group: &state.Group{Keep: state.Nowhere{}, Level: state.MaxLevel}, now: 1000 * ms, channel: 1, consumer: 1, ready: []string{"a"}}
+	c := new(cluster)
+	c.begin(0)
+	return c
+}
+
+// begin starts the cluster anew, with a limit on the keys of the topics that have no window.
+func (c *cluster) begin(maxKeys int) {
+	*c = cluster{tracker: promise.New(maxKeys), group: &state.Group{Keep: state.Nowhere{}, Level: state.MaxLevel}, now: 1000 * ms, channel: 1, consumer: 1, ready: []string{"a"}}
 	c.failOver()
 	c.apply(state.KindPartitionOpen, state.PartitionOpen{Partition: 1, Topic: "t"}.Encode())
 	c.apply(state.KindChannelOpen, state.ChannelOpen{Partition: 1, Channel: 1, Name: "one"}.Encode())
 	c.apply(state.KindChannelOpen, state.ChannelOpen{Partition: 1, Channel: 2, Name: "two"}.Encode())
 	c.failOver()
-	return c
 }
 
 func (c *cluster) failOver() {

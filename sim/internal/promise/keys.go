@@ -106,7 +106,8 @@ func (e *entry) shedKeys() {
 	}
 	for _, p := range e.group.partitions {
 		actual := e.after.Partition(p.id)
-		if actual != nil && p.keys.rules.Window == 0 {
+		isShared := actual != nil && p.keys.rules.Window == 0 && actual.KeyLifetime() == 0 // this entry may set a window
+		if isShared {
 			left, _ := actual.KeyWindow(0)
 			if lost := len(p.keys.list) - left; lost > 0 && e.after.Level >= state.Level5 && e.after.LogTime-p.keys.list[lost-1].logTime < state.MinKeyAge {
 				e.fail(invariant.EntryEffect, "%s forgets an idempotency key after %s", p.topic, span(e.after.LogTime-p.keys.list[lost-1].logTime))

@@ -197,6 +197,24 @@ func TestReplication(t *testing.T) {
 	})
 }
 
+func TestANewWindowKeepsItsShareOfTheKeys(t *testing.T) {
+	window := func(maxKeys int64) []byte {
+		rules := state.Deduplication{Window: 60_000 * ms, MaxKeys: maxKeys, Partitions: 1}
+		return state.Setting{Partition: 1, Name: state.DeduplicationSetting, Value: rules.Encode()}.Encode()
+	}
+	keeps := func(keys int64) func(c *cluster) {
+		return func(c *cluster) {
+			c.begin(2)
+			for _, key := range []string{"a", "b", "c", "d"} {
+				c.apply(state.KindPublish, publishOf(state.Run{Sequence: state.KeySequence(key)}))
+			}
+			c.instead = window(keys)
+			c.apply(state.KindSetting, window(2))
+		}
+	}
+	check(t, []story{{"its share", "", keeps(2)}, {"less", invariant.EntryEffect, keeps(1)}})
+}
+
 func TestStoppingBrokerIsExcusedOnlyFromRemovals(t *testing.T) {
 	keepOldMessage := func(c *cluster) {
 		c.limit(state.Retention{MaxAge: 100 * ms, KeepUnfinished: true})
