@@ -212,8 +212,9 @@ func (c *Checker) recordResponse(e *history.Event) error {
 		s.answered = e.T
 		c.drain.stranded.answered(m, s)
 	}
+	isForLatest := d.by == by && maybeSameBroker(c.run.brokers.of(e.Target), d.broker)
 	switch {
-	case e.Ev == history.Requeue && (d.by != by || d.requeuedAt > 0): // The requeue is for an earlier delivery.
+	case e.Ev == history.Requeue && (!isForLatest || d.requeuedAt > 0): // The requeue is for an earlier delivery.
 		d.staleRequeueBy = by
 	case d.by == by && d.requeuedAt > 0: // This consumer already requeued its latest delivery, so the response is for an older one.
 		// The FIN may be for a delivery from a newer leader, which the client read before the old leader's.
@@ -230,7 +231,7 @@ func (c *Checker) recordResponse(e *history.Event) error {
 	case d.by != by: // Another consumer holds the message now.
 	case e.What == history.NoteForgot:
 		d.ignored = true
-	case e.Ev == history.Touch && !maybeSameBroker(c.run.brokers.of(e.Target), d.broker): // The touch is for an older delivery.
+	case e.Ev == history.Touch && !isForLatest: // The touch is for an older delivery.
 	case e.Ev == history.Touch:
 		s.worksUntil = e.T + c.run.lease()
 		if e.T < d.leased+c.run.lease()*9/10 { // A touch in the last tenth of the message timeout may reach the broker too late.

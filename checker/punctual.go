@@ -44,8 +44,8 @@ const (
 // more than the recovery bound if that is shorter. A late delivery is a violation if there
 // was no disruption since the send or the previous delivery, and the message was not
 // waiting behind a backlog. That is the case if the channel was idle for half of the bound,
-// or delivered a message sent after the due time. Messages that never arrive are left to
-// no-data-loss.
+// or delivered a message sent that long after the due time. Messages that never arrive are
+// left to no-data-loss.
 type punctual struct {
 	run *run
 	findings
@@ -73,7 +73,8 @@ func (p *punctual) consumed(m *message, d *delivery, s *stream, conn *connection
 	due = max(due, conn.openedAt) // The message could not be delivered before the consumer connected.
 	bound := min(p.run.cfg.Recovery, punctualWithin)
 	limit := deadline{from: due, allowed: bound + int64(e.Size)/transferSize*transferTime, on: &p.run.onWorkload, stalls: &p.run.stalls.ofDeliveries, ignores: slowStart}
-	turn := s.newest > due || e.T-max(s.lastDeliveredAt, s.answered, s.busyUntil(e.T)) > bound/2
+	wasOvertaken := s.newest > due+bound/2 // the delay begins a little later at the broker
+	turn := wasOvertaken || e.T-max(s.lastDeliveredAt, s.answered, s.busyUntil(e.T)) > bound/2
 	switch {
 	case bound <= 0 || p.run.cfg.MsgTimeout == 0 && d.requeuedAt == 0 && !first:
 	case e.T <= limit.plain():
