@@ -218,7 +218,7 @@ func TestAMalformedInputIsWatchedWhileItCanReturn(t *testing.T) {
 }
 
 func TestAMalformedInputMustBeGivenUp(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	const endless = "malformed-input-never-given-up"
 	for name, test := range map[string]struct {
 		rereads rereadModel

@@ -91,6 +91,7 @@ func requiredHazards(p Plan, world string) (names []string) {
 }
 
 func TestAnyFourSeedsOfAGeneralScenarioPlanEveryHazard(t *testing.T) {
+	testsize.Large(t)
 	seeds := uint64(testsize.Pick(8, 200))
 	for _, name := range []string{"kafka", "kafka-alone", "nats", "nats-alone", "rabbitmq", "rabbitmq-classic", "redis", "nsq", "activemq"} {
 		for _, world := range []string{WorldProcess, WorldDocker} {
@@ -182,6 +183,7 @@ func TestFourSeedsCoverTheCombinations(t *testing.T) {
 }
 
 func TestEpisodesLeaveOut(t *testing.T) {
+	testsize.Large(t)
 	has := func(part string) func(Episode) bool {
 		return func(e Episode) bool { parts := e.parts(); return slices.Contains(parts[:], part) }
 	}
@@ -279,6 +281,7 @@ func TestAnEditedPlanOfEpisodesIsChecked(t *testing.T) {
 }
 
 func TestEachKindOfFaultIsDrawnOrNamed(t *testing.T) {
+	testsize.Large(t)
 	for _, c := range []struct{ world, settings string }{
 		{WorldSim, ""}, {WorldProcess, ""}, {WorldDocker, ""}, {WorldProcess, "target.kind=nats target.settings.sync_interval=always"},
 	} {

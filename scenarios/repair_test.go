@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"pestle/faults"
+	"pestle/internal/testsize"
 )
 
 func TestASeedOfAClusterBeginsWithRepairsAndRestartsAllAtMostFiveTimes(t *testing.T) {
+	testsize.Large(t)
 	for _, kind := range []string{"pestle", "kafka", "nats", "rabbitmq", "redis"} {
 		for _, p := range plansOf(t, "hazards", WorldProcess, 1, 8, "target.kind="+kind) {
 			if n := countOf(p.Episodes, Episode.restartsAll); n > 5 || n == 0 {

@@ -63,6 +63,7 @@ func TestGeneralScenariosRunInDocker(t *testing.T) {
 }
 
 func TestEachKindOfFaultRunsOrIsNamed(t *testing.T) {
+	testsize.Large(t)
 	for _, name := range strings.Fields("kafka nats rabbitmq redis") {
 		for _, settings := range [][]string{nil, {"target.image=ours"}} {
 			plans := plansInDocker(t, "targets/"+name, "", settings...)
@@ -103,6 +104,7 @@ func TestAGroupWithoutItsNewBrokerIsLeftOut(t *testing.T) {
 }
 
 func TestSeedsDrawOnlyWhatTheImageHas(t *testing.T) {
+	testsize.Large(t)
 	for release, want := range map[string]string{"": "classic", "3.9.1": "classic", "4.1.0": "classic consumer", "4.2": "classic consumer share"} {
 		plans := plansInDocker(t, "targets/kafka", release, "target.image=apache/kafka:9.9.9")
 		if got := strings.Join(valuesIn(plans, "group_protocol"), " "); got != want {

@@ -15,7 +15,7 @@ import (
 // Each way of freeing messages makes a cluster with full disks writable again, also after a restart and with
 // a broker down.
 func TestFullDisks(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	scenario, err := scenarios.Load("../scenarios/hunt-full-disks.yaml", nil)
 	if err != nil {
 		t.Fatal(err)

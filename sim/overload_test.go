@@ -46,7 +46,7 @@ func requireRulesKept(t *testing.T, p scenarios.Plan) sim.Result {
 
 // Each shape of overload keeps the rules, and gives each of them evidence.
 func TestOverload(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	type shape = scenarios.Overload
 	one, three := []int{1}, []int{1, 2, 3}
 	for _, x := range []struct {

@@ -12,7 +12,7 @@ import (
 // Every saved failure (pestle shrink RUN --save NAME) still fails in the same way, unless its file
 // marks it as fixed. Then it must pass with the schedule with which it once failed.
 func TestRegressions(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	forEachRegression(t, func(t *testing.T, r shrink.Regression) {
 		if r.Fixed {
 			checkSavedSchedule(t, r)

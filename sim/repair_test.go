@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"pestle/checker"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 	"pestle/sim"
 )
 
 func TestARepairGivesTheEvidenceOfItsHazards(t *testing.T) {
+	testsize.Large(t)
 	for episode, want := range map[string][]string{
 		"{impairment: stale-leader, blow: pause, victim: stale, again: leads}":                            {"diverged-log", "catch-up", "leader-return"},
 		"{impairment: stale-leader, error: cut-off-and-killed, blow: none, again: is-elected}":            {"diverged-log", "leader-return"},

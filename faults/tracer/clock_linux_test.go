@@ -74,6 +74,7 @@ func TestTimersFireInOrderAndNoReplyIsOvertaken(t *testing.T) {
 }
 
 func TestEveryKindOfTimerFollowsTheClock(t *testing.T) {
+	testsize.Large(t)
 	for _, name := range []string{"socket timeout", "timerfd", "posix timer", "nanosleep", "pause"} {
 		t.Run(name, func(t *testing.T) {
 			lines := outputOnClock(t, program(name, "")...)
@@ -97,12 +98,14 @@ func TestFileTimesFollowTheClock(t *testing.T) {
 }
 
 func TestOnlyQuietWaitsStretchShortTimers(t *testing.T) {
+	testsize.Large(t)
 	if got, want := outputOnClock(t, program("ticks", "")...), []string{"false", "true"}; !slices.Equal(got, want) {
 		t.Errorf("stretched with exact jumps, and later: %v, want %v", got, want)
 	}
 }
 
 func TestOnlyShortTimersOfAPatientProcessAreSecondsLate(t *testing.T) {
+	testsize.Large(t)
 	got := outputOnClock(t, program("patient", "")...)
 	if got[0] != "0" {
 		t.Errorf("with exact jumps, a short timer was %s s late", got[0])

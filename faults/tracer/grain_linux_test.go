@@ -123,6 +123,7 @@ func runQuietTicks(string) {
 }
 
 func TestTheGrainGrowsPastTheTicksOfAStoreButNotOfAService(t *testing.T) {
+	testsize.Large(t)
 	if jumps := numbersOfService(t, "quiet ticks")[0]; jumps < 500 {
 		t.Errorf("ten minutes of a service took only %d jumps", jumps)
 	}

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pestle/internal/runclock"
+	"pestle/internal/testsize"
 )
 
 // This file tests what a tracer in a container needs.
@@ -96,6 +97,7 @@ func (c conversation) tell(line, want string) {
 }
 
 func TestNoTimeIsSkippedWhileAnExpectedFollowerIsAbsent(t *testing.T) {
+	testsize.Large(t)
 	dir := t.TempDir()
 	leader := converse(t, LeadClock, dir, "obey")
 	leader.tell("expect follower", "false")
@@ -109,6 +111,7 @@ func TestNoTimeIsSkippedWhileAnExpectedFollowerIsAbsent(t *testing.T) {
 }
 
 func TestAConnectionThatAFollowerHasNotAcceptedIsInsideTheRun(t *testing.T) {
+	testsize.Large(t)
 	dir := t.TempDir()
 	leader := converse(t, LeadClock, dir, "obey")
 	address := converse(t, FollowClock, dir, "listen").lines.Text()

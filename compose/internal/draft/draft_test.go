@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"pestle/compose/internal/stack"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 )
 
@@ -85,6 +86,7 @@ func copyFor(t *testing.T, d *Draft, text string, settings ...string) *stack.Cop
 }
 
 func TestProjects(t *testing.T) {
+	testsize.Large(t)
 	t.Setenv("PESTLE_COMPOSE", os.DevNull) // there are no env files to ask Compose about
 	for _, e := range examples(t) {
 		t.Run(e.Name, func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"pestle/internal/secret"
+	"pestle/internal/testsize"
 	"pestle/scenarios"
 )
 
@@ -92,6 +93,7 @@ func TestTheCopyNamesNothingOfTheOriginal(t *testing.T) {
 }
 
 func TestHazardsNeedPermission(t *testing.T) {
+	testsize.Large(t)
 	dir, outside := t.TempDir(), t.TempDir()
 	if err := os.Symlink(outside, filepath.Join(dir, "link")); err != nil {
 		t.Fatal(err)

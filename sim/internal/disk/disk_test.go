@@ -3,6 +3,8 @@ package disk
 import (
 	"slices"
 	"testing"
+
+	"pestle/internal/testsize"
 )
 
 func TestOperations(t *testing.T) {
@@ -221,6 +223,7 @@ func TestNewFilesTakeNoRoom(t *testing.T) {
 // TestBehaviourDependsOnlyOnTheSeed checks that the same PRNG seed gives the same disk behaviour and
 // a different seed does not.
 func TestBehaviourDependsOnlyOnTheSeed(t *testing.T) {
+	testsize.Large(t)
 	run := func(seed uint64) []string {
 		var log []string
 		d := instant(seed)
