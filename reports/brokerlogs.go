@@ -55,10 +55,13 @@ func DescribeLogGroup(g evidence.Group) string {
 	return fmt.Sprintf("%s, %s from %s to %s", strings.Join(names, ", "), format.Counted(g.Count, "time"), format.Clock(g.First), format.Clock(g.Last))
 }
 
+// javaLogOrigin matches the thread, the level and the class before a message, which can fill a line by themselves.
+var javaLogOrigin = regexp.MustCompile(`^\[[^\]]*\] [A-Z]+ [\w.$]+ - `)
+
 // logLine returns a group's text on one line. It adds the second line, which often names
 // the cause.
 func logLine(g evidence.Group) string {
-	text := g.Text
+	text := javaLogOrigin.ReplaceAllString(g.Text, "")
 	if len(g.Trace) > 0 {
 		text += " | " + g.Trace[0]
 	}

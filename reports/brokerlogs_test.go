@@ -35,6 +35,14 @@ func TestAPassingRunShowsSeriousLogEntries(t *testing.T) {
 	}
 }
 
+func TestASummaryShowsTheMessageOfAJavaLogEntry(t *testing.T) {
+	s := withLogs(small())
+	s.run.BrokerLogs.Groups[0].Text = "[log-recovery-/var/lib/kafka/data-0] WARN org.apache.kafka.storage.internals.log.LogSegment - Found invalid messages in segment 0"
+	if text := summaryText(t, s.run, checker.Verdict{Status: checker.Pass}, SummaryOptions{}); !strings.Contains(text, "326 times: Found invalid") {
+		t.Errorf("the summary is:\n%s", text)
+	}
+}
+
 func TestAFailedRunShowsOnlySeriousLogEntries(t *testing.T) {
 	s := withLogs(small())
 	if text := summaryText(t, s.run, s.verdict, SummaryOptions{}); !strings.Contains(text, "saving bad file") || strings.Contains(text, "slow disk") {
