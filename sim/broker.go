@@ -48,7 +48,7 @@ type broker struct {
 	nextWake    int64    // time from which a step is followed by a needless wake-up
 	wokenAfter  uint64   // the applied index of the metadata at the last such wake-up
 	reads       int64    // number of outstanding reads from the disk
-	readBuffers [][]byte // of the reads in batch
+	readBuffers [][]byte // buffers of the disk reads whose events wait in batch
 
 	// staleLeaderSince is when this broker was first seen still leading although a newer
 	// leader was elected. It is on the broker's clock, and 0 if the broker is not a stale

@@ -29,7 +29,7 @@ type diskChecks struct {
 	nextMajority uint64 // event count before which sampleDurableMajority does nothing
 
 	mirror   disk.Mirror // the durable content of the disk that is being checked
-	repaired disk.Mirror // for checkTailRepaired while that one is in use
+	repaired disk.Mirror // a second mirror, for checkTailRepaired while the first is in use
 	latest   recovered
 }
 

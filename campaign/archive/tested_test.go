@@ -37,7 +37,7 @@ func TestAChangeThatIsUndoneResolvesNothing(t *testing.T) {
 	upgraded.subject = "redis 8"
 	for _, c := range []struct {
 		runs  string
-		third tested // what the third campaign tested; all others tested the original
+		third tested // the scenario and subject of the third campaign; the others use the original ones
 		state State
 		note  string
 	}{

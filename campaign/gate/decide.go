@@ -133,7 +133,7 @@ type Result struct {
 
 	Explanation *reports.Explanation `json:"explanation,omitempty"` // for a violation, what led to it in that run
 
-	story string // what happened in the smallest run, if Next replays that
+	story string // summary of the failure in the shrunk run; "" unless Next replays that run
 }
 
 // Remarks returns the suspects and the hints, each as a label and its text.

@@ -68,7 +68,7 @@ type campaign struct {
 	When                            string
 	Error                           string // the harness error that stopped the campaign, if any
 	Findings                        []campaignFinding
-	Untested                        string // what a campaign that passed did not test
+	Untested                        string // names of the gaps; "" unless the campaign passed
 
 	Total int64  // number of runs that it was asked for; 0 if unknown
 	Left  string // expected time until its last run ends; "" if unknown
