@@ -10,7 +10,7 @@ func kill() Spec {
 	return Spec{
 		Kind:     Kill,
 		Class:    OfProcess,
-		Does:     "the process is killed with SIGKILL and restarted",
+		Does:     "the process is killed with SIGKILL, and restarted later",
 		Imitates: "a crash, the kernel's OOM killer or kill -9",
 		Survives: "no acknowledged message is lost; unanswered sends have an unknown outcome",
 		ForIs:    "the time between the process's exit and its restart",

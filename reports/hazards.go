@@ -13,6 +13,7 @@ import (
 	"pestle/internal/worlds"
 	"pestle/reports/page"
 	"pestle/reports/subject"
+	"pestle/scenarios"
 )
 
 // Hazards holds the hazards of a run, a campaign or a gate's decision, each with the status that
@@ -34,6 +35,15 @@ func (list Hazards) Unreached() Hazards {
 		return nil
 	}
 	return slices.DeleteFunc(list.Untested(), func(h checker.Hazard) bool { return h.Needs != checker.NeedsSeeds || h.Limit != "" })
+}
+
+// AddOtherFaults adds the kinds of fault that a broker's scenario leaves out to the names of what was not tested.
+// No scenario has every kind, but only "faults: hazards" records that as a gap.
+func (list Hazards) AddOtherFaults(names []string) []string {
+	if len(list) == 0 || slices.Contains(names, scenarios.OtherFaults) {
+		return names
+	}
+	return append(names, scenarios.OtherFaults)
 }
 
 // Has reports whether the list has the hazard with a name.

@@ -120,7 +120,7 @@ func TestATimelineSaysWhetherAKilledConsumerStartsAgain(t *testing.T) {
 		got = append(got, step.Text)
 	}
 	want := []string{
-		"kill of consumer-a-1: the process is killed with SIGKILL and restarted",
+		"kill of consumer-a-1: the process is killed with SIGKILL, and restarted later",
 		"consumer-a-1 starts again",
 		"kill of consumer-a-1: the process is killed with SIGKILL, and does not start again",
 		"violation: stuck",

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"pestle/internal/format"
+	"pestle/scenarios"
 )
 
 // Need says how much a summary needs an entry.
@@ -181,7 +182,7 @@ func (s *Screen) Names(need Need, label string, names []string) {
 
 // NotTested adds the names of the gaps. Those that are no hazard, and that most results have, get plain words.
 func (s *Screen) NotTested(names []string) {
-	plain := strings.NewReplacer("other-faults", "other kinds of fault", "crash-at-file-operation", "a crash at each file operation")
+	plain := strings.NewReplacer(scenarios.OtherFaults, "other kinds of fault", "crash-at-file-operation", "a crash at each file operation")
 	var shown []string
 	for _, name := range names {
 		shown = append(shown, plain.Replace(name))

@@ -171,6 +171,7 @@ func (s *summary) addOverview() {
 		s.Block(Wanted, service.Logs)
 	}
 	s.Names(Wanted, "violated", violatedProperties(s.verdict))
+	s.Prose(Wanted, "also", describeOtherHarms(s.verdict))
 	if f := s.run.shownFigures(); f != nil {
 		s.Prose(Always, "messages", f.DescribeMessages())
 		s.Prose(IfRoom, "outage", f.DescribeLongestWait())
@@ -203,6 +204,25 @@ func violatedProperties(verdict checker.Verdict) (names []string) {
 	return names
 }
 
+// describeOtherHarms says what the broker did to violate the properties that the headline is not about. It returns
+// "" if there are none.
+func describeOtherHarms(verdict checker.Verdict) string {
+	main, _, _ := Subject(verdict)
+	var list []string
+	for _, p := range causesFirst(verdict) {
+		if p.Slug == main || len(p.Violations) == 0 || harms[p.Slug] == "" || isConsequence(verdict, p) {
+			continue
+		}
+		if harm := harmOf(p.Slug, p.Violations[0].Code); !slices.Contains(list, harm) {
+			list = append(list, harm)
+		}
+	}
+	if len(list) == 0 {
+		return ""
+	}
+	return "The broker " + strings.Join(list, ", and ") + "."
+}
+
 // identity says what ran, where and for how long. A verbose summary adds the hashes.
 func (s *summary) identity() string {
 	run := s.run
@@ -219,7 +239,7 @@ func (s *summary) identity() string {
 	if run.VM != nil && s.Verbose {
 		parts = append(parts, "history "+shortHash(run.VM.HistoryHash))
 	}
-	return strings.Join(append(parts, run.duration()), ", ")
+	return strings.Join(append(parts, "took "+run.duration()), ", ")
 }
 
 // shortHash returns the first 16 characters of a hash, enough to distinguish plans.
@@ -250,14 +270,15 @@ func (s *summary) describeTested() string {
 
 // notTested names the hazards, the service's classes of faults, and all else that the run did not test.
 func (s *summary) notTested(classes []string) []string {
-	names := s.run.hazards(s.verdict).Untested().names()
+	hazards := s.run.hazards(s.verdict)
+	names := hazards.Untested().names()
 	if s.failedBeforeTheCheckForLoss() && len(names) > 0 {
 		names = []string{"the remaining hazards, because " + endedBeforeTheCheck}
 	}
 	if s.outcome != Failed { // the gaps name the same in other words, and a failure needs the room
 		names = append(names, classes...)
 	}
-	return gap.AddNames(names, s.gaps())
+	return hazards.AddOtherFaults(gap.AddNames(names, s.gaps()))
 }
 
 // gaps returns what the run did not test, apart from the hazards.

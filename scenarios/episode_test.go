@@ -286,7 +286,7 @@ func TestEachKindOfFaultIsDrawnOrNamed(t *testing.T) {
 		{WorldSim, ""}, {WorldProcess, ""}, {WorldDocker, ""}, {WorldProcess, "target.kind=nats target.settings.sync_interval=always"},
 	} {
 		plans := plansOf(t, "hazards", c.world, 1, seedsPerRound, strings.Fields(c.settings)...)
-		at := slices.IndexFunc(plans[0].Omissions, func(o Omission) bool { return o.Name == otherFaults })
+		at := slices.IndexFunc(plans[0].Omissions, func(o Omission) bool { return o.Name == OtherFaults })
 		if at < 0 {
 			t.Fatalf("%s %s: the plan does not name the other faults", c.world, c.settings)
 		}

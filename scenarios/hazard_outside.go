@@ -10,8 +10,8 @@ import (
 
 // This file names the kinds of fault that "faults: hazards" never draws.
 
-// otherFaults is the name of their omission.
-const otherFaults = "other-faults"
+// OtherFaults is the name of their omission.
+const OtherFaults = "other-faults"
 
 // family is a few words for some kinds of fault.
 type family struct {
@@ -45,5 +45,5 @@ func omissionOfOtherFaults(t Target) Omission {
 	for _, f := range familiesOutside(t) {
 		names = append(names, f.name)
 	}
-	return Omission{Name: otherFaults, Reason: "Outside this test are " + strings.Join(names, "; ") + ".", Switch: "list them under faults"}
+	return Omission{Name: OtherFaults, Reason: "Outside this test are " + strings.Join(names, "; ") + ".", Switch: "list them under faults"}
 }

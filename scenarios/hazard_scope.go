@@ -69,7 +69,7 @@ func (p Plan) hazardSetup() hazards.Setup {
 		NoForgetting:  whyNot(p.Workload.Client, target.Forget),
 		NoReplicaRead: whyNoReplicaRead(t, p.Workload),
 
-		AimsAtHazards:  slices.ContainsFunc(p.Omissions, func(o Omission) bool { return o.Name == otherFaults }), // "faults: hazards" adds that
+		AimsAtHazards:  slices.ContainsFunc(p.Omissions, func(o Omission) bool { return o.Name == OtherFaults }), // "faults: hazards" adds that
 		ReadsReplicas:  p.Phases.ReadReplicas,
 		DrainForDelays: p.drainForDelays(),
 	}

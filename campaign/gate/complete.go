@@ -23,6 +23,9 @@ const stillRunning = "is still running"
 // isStopped reports whether the campaign had an error or has not finished.
 func (c *Campaign) isStopped() bool { return c.Error != "" || c.unfinished != "" }
 
+// endedBeforeItsFirstResult reports whether a budget or a signal ended the campaign before any run had finished.
+func (c *Campaign) endedBeforeItsFirstResult() bool { return c.Runs.Done == 0 && c.Resumable() }
+
 // markFailedAttempts notes which of the runs that were killed had proved a violation.
 func (c *Campaign) markFailedAttempts() {
 	for i, a := range c.Attempts {

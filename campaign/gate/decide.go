@@ -131,9 +131,9 @@ type Result struct {
 	Waiver    string `json:"waiver,omitempty"`    // the line to add under the policy's key allowed, if the fix can wait
 	Accept    string `json:"accept,omitempty"`    // for a gap, what the policy's target needs to release without the test
 
-	Explanation *reports.Explanation `json:"explanation,omitempty"` // for a violation, what led to it in that run
+	Explanation *reports.Explanation `json:"explanation,omitempty"` // for a violation, what led to it in that run, before it was shrunk
 
-	story string // summary of the failure in the shrunk run; "" unless Next replays that run
+	isShrunk bool // Diagnosis, Report and Next are about the smallest run, and Explanation about its original
 }
 
 // Remarks returns the suspects and the hints, each as a label and its text.
@@ -269,6 +269,8 @@ func (g *evaluator) checkFresh(c Campaign) {
 	age := g.ageOf(newest)
 	switch {
 	case c.Runs.Done == 0 && c.isStopped():
+	case c.endedBeforeItsFirstResult():
+		g.addResult(ruleNewRun, reports.Inconclusive, "", c.Dir, next, "no run finished")
 	case c.Runs.Done == 0:
 		g.addResult(ruleNewRun, reports.Failed, "", c.Dir, next, "no run finished")
 	case err != nil:

@@ -11,17 +11,13 @@ import (
 	"pestle/internal/gap"
 )
 
-// DefaultSeeds is the number of conclusive runs that the default policy requires. That many seeds of
-// "faults: hazards" take turns at all hazards.
-const DefaultSeeds = 4
-
 // defaultInconclusive is the percentage of the runs that the default policy allows to be inconclusive.
 const defaultInconclusive = 25
 
 // RulesOutGreen reports whether the runs so far keep the default policy from passing a campaign of all planned
 // runs, however the others end. inconclusive leaves out the runs that a busy machine spoiled, which can be repeated.
 func RulesOutGreen(planned, failed, inconclusive int64) bool {
-	leavesTooFew := planned >= DefaultSeeds && planned-inconclusive < DefaultSeeds
+	leavesTooFew := planned >= result.DefaultSeeds && planned-inconclusive < result.DefaultSeeds
 	return failed > 0 || leavesTooFew || 100*inconclusive > defaultInconclusive*planned
 }
 
@@ -77,7 +73,7 @@ func defaultTarget(kind string, scenarios []result.Scenario) string {
 		properties = []string{checker.NoDataLoss}
 	}
 	return fmt.Sprintf("{kind: %s, scenarios: [%s], seeds: %d, max_inconclusive: %d%%, accept: [%s], hazards: %s, properties: [%s]}",
-		yamlWord(kind), strings.Join(names, ", "), DefaultSeeds, defaultInconclusive, gap.BusyMachine, allHazards, strings.Join(properties, ", "))
+		yamlWord(kind), strings.Join(names, ", "), result.DefaultSeeds, defaultInconclusive, gap.BusyMachine, allHazards, strings.Join(properties, ", "))
 }
 
 // yamlWord quotes a name unless YAML reads it as text without quotes.

@@ -145,6 +145,8 @@ func TestDecide(t *testing.T) {
 		{"a property that is missing", policy, whole(properties(result.Property{Slug: checker.NoDataLoss, Passed: 100})), 1, "evaluated", "message-ordering"},
 
 		{"no run", policy, []Campaign{{Dir: "night", Campaign: result.Campaign{Command: "pestle campaign swarm --seeds 100 --out night"}}}, 1, "new-run", "night: no run finished"},
+		{"no run within the budget", policy, []Campaign{{Dir: "night", Campaign: result.Campaign{Command: "pestle campaign swarm --seeds 100", Ended: result.EndedBudget, Scenarios: []result.Scenario{{Name: "swarm", Target: "pestle"}}}}},
+			3, "new-run", "night: no run finished"},
 		{"no run that was judged", policy, whole(func(c *Campaign) { c.Scenarios[0].Runs = result.Outcomes{Done: 1, HarnessError: 1} }), 1, "evaluated", "no run against this system reached a verdict"},
 		{"yesterday's runs", policy, whole(func(c *Campaign) { c.Newest = "2026-12-16T00:00:00Z" }), 0, "", ""},
 		{"runs of before", policy, whole(func(c *Campaign) { c.Newest = "2026-12-15T23:59:59Z" }), 1, "new-run", "the newest run is from 2026-12-15 (2 days ago)"},

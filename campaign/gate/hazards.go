@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pestle/campaign/result"
 	"pestle/checker"
 	"pestle/faults"
 	"pestle/hazards"
@@ -196,7 +197,7 @@ func withoutClaims(arguments string) string {
 
 // stepToMeetHazards returns the step for a scenario with "faults: hazards" that has missed one.
 func (p part) stepToMeetHazards(same []part) string {
-	step := moreSeeds(same, max(DefaultSeeds, p.Runs.Done))
+	step := moreSeeds(same, max(result.DefaultSeeds, p.Runs.Done))
 	for _, g := range p.tested().Gaps {
 		if g.Cause == gap.Omitted && strings.HasPrefix(g.Switch, "--set ") || slices.Contains(known.IDs(), g.Name) {
 			return step + "; if more seeds do not help, the omission " + g.Name + " has its faults"
@@ -208,7 +209,7 @@ func (p part) stepToMeetHazards(same []part) string {
 // variantCommand returns the command that runs the scenario with further arguments, in a directory beside that
 // of its campaign.
 func (p part) variantCommand(arguments, suffix string) string {
-	words := []string{"pestle campaign", format.QuotedPath(p.File), "--world", format.Quoted(p.World), "--seeds", strconv.Itoa(DefaultSeeds)}
+	words := []string{"pestle campaign", format.QuotedPath(p.File), "--world", format.Quoted(p.World), "--seeds", strconv.Itoa(result.DefaultSeeds)}
 	for _, setting := range scenarios.SealSettings(p.in.Settings) {
 		key, _, _ := strings.Cut(setting, "=")
 		if !strings.Contains(arguments, " "+key+"=") && !strings.Contains(arguments, " '"+key+"=") {

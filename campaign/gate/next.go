@@ -82,7 +82,8 @@ func (c *Campaign) pointTo(r *Result, k kind, e result.Example) {
 	if f := c.shrunkFindingOf(e.Dir, k); f != nil { // as in the campaign's own summary
 		smallest := filepath.Join(c.Dir, f.Story.Dir)
 		r.Next, r.Report = page.ReplayCommand(smallest), filepath.Join(smallest, rundir.ReportName)
-		r.story = cmp.Or(f.Headline(), f.ShrunkStory())
+		r.Diagnosis = cmp.Or(f.Headline(), f.ShrunkStory())
+		r.isShrunk = true
 	}
 }
 

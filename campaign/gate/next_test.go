@@ -146,3 +146,17 @@ func TestAllStepsThatRunACampaignAgainAgree(t *testing.T) {
 		t.Errorf("got %q, want %q twice", got, want)
 	}
 }
+
+func TestASummaryHasAStepOnceWhateverTheOrderOfItsFlags(t *testing.T) {
+	d := Decision{Status: reports.Inconclusive, Results: []Result{
+		{Status: reports.Inconclusive, Next: "pestle campaign a --seeds 4 --world sim"},
+		{Status: reports.Inconclusive, Next: "pestle campaign a --world sim --seeds 4", Accept: "accept: [power-loss]"},
+	}}
+	var b strings.Builder
+	if err := Summary(&b, d); err != nil {
+		t.Fatal(err)
+	}
+	if strings.Count(b.String(), "pestle campaign") != 1 {
+		t.Errorf("the summary is:\n%s", &b)
+	}
+}

@@ -108,8 +108,8 @@ func totalRuns(parts []part) (sum result.Outcomes) {
 	return sum
 }
 
-// stopped reports whether one of the campaigns had an error or has not finished. checkStopped and
-// checkFinished report that, so other rules need not report the runs that are missing because of it.
+// stopped reports whether one of the campaigns had an error, has not finished or was cut off without a result.
+// checkStopped, checkFinished and checkFresh report that, so other rules need not report the runs that are missing because of it.
 func stopped(parts []part) bool {
-	return slices.ContainsFunc(parts, func(s part) bool { return s.in.isStopped() })
+	return slices.ContainsFunc(parts, func(s part) bool { return s.in.isStopped() || s.in.endedBeforeItsFirstResult() })
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"pestle/campaign/result"
 	"pestle/internal/format"
 	"pestle/reports"
 )
@@ -14,16 +15,8 @@ import (
 
 const moreSeedsStep = "run more seeds"
 
-// seedsFlag matches the number of seeds in a campaign's command.
-var seedsFlag = regexp.MustCompile(` --seeds ([0-9]+) `)
-
 // paceFlags matches the flags with which a user fits a campaign to the machine.
 var paceFlags = regexp.MustCompile(`--(parallel|budget) [0-9][0-9a-z.]*`)
-
-// withSeeds returns the campaign's command for another number of seeds.
-func (c *Campaign) withSeeds(seeds uint64) string {
-	return strings.Replace(c.Command, seedsFlag.FindString(c.Command), " --seeds "+strconv.FormatUint(seeds, 10)+" ", 1)
-}
 
 // afresh returns the step that runs a campaign again without its results.
 func (c *Campaign) afresh() string { return c.moveAway() + c.Command }
@@ -39,11 +32,11 @@ func moreSeeds(of []part, runs int64) string {
 	case c.Planned()-c.Runs.Done >= runs:
 		return moreSeedsStep + ": " + c.Command
 	}
-	return moreSeedsStep + ": " + c.withSeeds(c.Seeds+uint64(runs))
+	return moreSeedsStep + ": " + c.WithSeeds(c.Seeds+uint64(runs))
 }
 
 func (c *Campaign) canGrow() bool {
-	return c.Shard == nil && c.unfinished == "" && !c.origin.otherBuild && seedsFlag.MatchString(c.Command)
+	return c.Shard == nil && c.unfinished == "" && !c.origin.otherBuild && result.SeedsFlag.MatchString(c.Command)
 }
 
 // agreeOnRerun gives the same step to all open checks that ask to run a campaign again. It has the most seeds
@@ -52,9 +45,9 @@ func (g *evaluator) agreeOnRerun(c *Campaign) {
 	if !c.canGrow() {
 		return
 	}
-	before, after, _ := strings.Cut(c.Command, seedsFlag.FindString(c.Command))
+	before, after, _ := strings.Cut(c.Command, result.SeedsFlag.FindString(c.Command))
 	lead := "(" + regexp.QuoteMeta(c.moveAway()) + "|" + moreSeedsStep + ": )?"
-	rerun := regexp.MustCompile(lead + regexp.QuoteMeta(before) + seedsFlag.String() + regexp.QuoteMeta(after) + "($|;)")
+	rerun := regexp.MustCompile(lead + regexp.QuoteMeta(before) + result.SeedsFlag.String() + regexp.QuoteMeta(after) + "($|;)")
 	seeds, isAfresh := c.Seeds, false
 	for _, r := range g.results {
 		if asked := rerun.FindStringSubmatch(r.Next); asked != nil && r.Status != reports.Passed {
@@ -67,9 +60,9 @@ func (g *evaluator) agreeOnRerun(c *Campaign) {
 		switch {
 		case asked == nil:
 		case isAfresh:
-			g.results[i].Next = c.moveAway() + c.withSeeds(seeds)
+			g.results[i].Next = c.moveAway() + c.WithSeeds(seeds)
 		default:
-			g.results[i].Next = strings.Replace(r.Next, asked[0], asked[1]+c.withSeeds(seeds)+asked[3], 1)
+			g.results[i].Next = strings.Replace(r.Next, asked[0], asked[1]+c.WithSeeds(seeds)+asked[3], 1)
 		}
 	}
 }

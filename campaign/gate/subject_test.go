@@ -86,7 +86,7 @@ func TestTheGateKnowsWhatWasTested(t *testing.T) {
 		{"seeds: 4", waiver + "bug: nats-7549, one_in: 8}]", []Campaign{failedEarlier}, 0, "with 1 waiver"},
 		{"seeds: 8", "", []Campaign{endedEarly, natsCampaign(5, nil)}, 0, "8 runs"},
 		{"seeds: 4", "", []Campaign{endedEarly, natsCampaign(4, nil)}, 1, "ran the same seeds"},
-		{"seeds: 3", "", onceInconclusive, 0, "3 runs"},
+		{"seeds: 3", "", onceInconclusive, 0, "3 conclusive runs"},
 		{"seeds: 4", "", losing("nats-7549"), 1, "issues/7549"},
 		{"seeds: 4", waiver + "bug: nats-7549}]", losing("nats-7549"), 0, "until 2027-01-31"},
 		{"seeds: 4", waiver + "bug: nats-7549}]", losing("nats-7549", "nats-7549", ""), 1, "1 of 4 runs; matches no known bug"},

@@ -29,7 +29,7 @@ func SummaryWithReport(w io.Writer, d Decision, report string) error {
 		addCause(&s, d, open)
 	}
 	addTested(&s, d)
-	s.Verbatim(reports.Always, "report", cmp.Or(report, "--out DIR writes every check and the policy to files"))
+	s.Verbatim(reports.Always, "report", cmp.Or(report, "none; --out DIR writes every check and the policy to files"))
 	if len(open) > 0 {
 		addSteps(&s, open)
 	}
@@ -57,11 +57,11 @@ func addCause(s *reports.Screen, d Decision, open []Result) {
 	s.Headline(d.Status, word(d.Status), format.UpperFirst(headline(d))+".", false)
 	check := worst.Subject + ": " + worst.Text
 	if worst.Rule == ruleSeeds {
-		check = "too few runs of " + check
+		check = "too few runs against " + check
 	}
-	s.Prose(reports.Always, "cause", cmp.Or(worst.story, worst.Diagnosis, check))
+	s.Prose(reports.Always, "cause", cmp.Or(worst.Diagnosis, check))
 	for _, line := range worst.Explanation.Lines() {
-		if worst.story == "" || line[0] == "hint" { // a story follows a message of its own
+		if !worst.isShrunk || line[0] == "hint" { // the smallest run follows a message of its own
 			s.Prose(reports.Wanted, line[0], line[1])
 		}
 	}
@@ -94,6 +94,9 @@ func addTested(s *reports.Screen, d Decision) {
 		}
 		gaps = append(gaps, g.Name)
 	}
+	for _, t := range d.Hazards {
+		gaps = t.Hazards.AddOtherFaults(gaps)
+	}
 	warnings := append(d.warnings(), d.untested().Caveat())
 	for _, text := range campaignWarnings(d) {
 		warnings = append(warnings, strings.TrimPrefix(text, "Warning: "))
@@ -118,11 +121,16 @@ func addSteps(s *reports.Screen, open []Result) {
 	if worst.Property != "" {
 		return
 	}
-	steps := []string{worst.Next}
+	steps := []string{sortedWords(worst.Next)}
 	for _, r := range open[1:] {
-		if isNew := !slices.Contains(steps, r.Next); isNew && r.Accept != "" {
-			steps = append(steps, r.Next)
+		if isNew := !slices.Contains(steps, sortedWords(r.Next)); isNew && r.Accept != "" {
+			steps = append(steps, sortedWords(r.Next))
 			s.Verbatim(reports.Useful, "and", r.Next)
 		}
 	}
+}
+
+// sortedWords returns the same text for two commands that differ only in the order of their flags.
+func sortedWords(command string) string {
+	return strings.Join(slices.Sorted(strings.FieldsSeq(command)), " ")
 }

@@ -29,12 +29,12 @@ type Tested struct {
 	TrialsTried int64 `json:"trials_tried,omitempty"` // those of them that have a result
 }
 
-// Extent returns how much of the scenario ran, as in "20 runs" or "5 of 5,509 trials".
+// Extent returns how much of the scenario ran, as in "20 conclusive runs" or "5 of 5,509 trials".
 func (t Tested) Extent() string {
 	if t.Trials > 0 {
 		return result.TrialShare(t.TrialsTried, t.Trials)
 	}
-	return format.Counted(t.Runs, "run")
+	return format.Counted(t.Runs, "conclusive run")
 }
 
 // runsCell is like Extent for a table whose heading names the runs.

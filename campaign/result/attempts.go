@@ -71,6 +71,18 @@ func (a Attempt) String() string {
 	return fmt.Sprintf("%s seed %d (%s)", a.Scenario, a.Seed, how)
 }
 
+// harmlesslyCutOff returns the number of attempts if the budget or a signal ended each one, and its history was
+// checked and has no violation. Otherwise it returns 0.
+func (c Campaign) harmlesslyCutOff() int64 {
+	for _, a := range c.Attempts {
+		isExpected := a.CutOff == CutByBudget || a.CutOff == CutByInterrupt
+		if !isExpected || a.Outcome == reports.Failed || a.Error != "" {
+			return 0
+		}
+	}
+	return int64(len(c.Attempts))
+}
+
 // AttemptsNote returns a note about the runs that were cut off or repeated, or "".
 func (c Campaign) AttemptsNote() string {
 	const shown = 5

@@ -2,10 +2,33 @@ package result
 
 import (
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 
 	"pestle/internal/worlds"
 )
+
+// DefaultSeeds is the number of conclusive runs that the gate's default policy requires. That many seeds of
+// "faults: hazards" take turns at all hazards.
+const DefaultSeeds = 4
+
+// Two flags in a campaign's command.
+var (
+	SeedsFlag  = regexp.MustCompile(` --seeds ([0-9]+) `)
+	budgetFlag = regexp.MustCompile(` --budget [0-9][0-9a-zµ.]*`)
+)
+
+// WithSeeds returns the campaign's command for another number of seeds.
+func (c Campaign) WithSeeds(seeds uint64) string {
+	return strings.Replace(c.Command, SeedsFlag.FindString(c.Command), " --seeds "+strconv.FormatUint(seeds, 10)+" ", 1)
+}
+
+// isTooSmallForGate reports whether the campaign needs more seeds to pass a gate without a policy.
+func (c Campaign) isTooSmallForGate() bool {
+	return c.Planned() < DefaultSeeds && c.Shard == nil && !c.HasSweep() && SeedsFlag.MatchString(c.Command)
+}
 
 // Headline returns how the broker failed in the finding's first run, or "" if that is not known.
 func (f Finding) Headline() string {

@@ -67,3 +67,24 @@ func TestAFailedRunThatWasCutOffLeadsToItsWholeReplay(t *testing.T) {
 		}
 	}
 }
+
+func TestABudgetThatCutsRunsOff(t *testing.T) {
+	summary := func(records ...Record) string {
+		a := about(8)
+		a.Ended, a.Command = EndedBudget, "pestle campaign tiny --seeds 8 --budget 3s --out out"
+		c := Summarize(a, records)
+		c.Attempts = []Attempt{{Scenario: "tiny", Seed: 2, CutOff: CutByBudget}, {Scenario: "tiny", Seed: 3, CutOff: CutByBudget}}
+		var b strings.Builder
+		if err := Summary(&b, "out", c, false); err != nil {
+			t.Fatal(err)
+		}
+		return b.String()
+	}
+	if text := summary(); !strings.Contains(text, "too short for one run") || !strings.Contains(text, "--seeds 8 --out out\n") {
+		t.Errorf("without a result, the summary is:\n%s", text)
+	}
+	text := summary(Record{Scenario: "tiny", Seed: 1, Outcome: reports.Passed, Judged: true})
+	if !strings.Contains(text, "; 2 runs cut off") || strings.Contains(text, "warning") || !strings.Contains(text, "--budget 3s") {
+		t.Errorf("with a result, the summary is:\n%s", text)
+	}
+}

@@ -76,6 +76,10 @@ func Summarize(about About, records []Record) Campaign {
 	c.Findings = s.findings()
 	c.Inconclusive = s.reasons(func(r *Record) []string { return r.Missing })
 	c.Advice = s.advice(about.Throughput.Workers)
+	if c.Runs.Done == 0 && c.Ended == EndedBudget { // the same command would finish no run either
+		c.Command = budgetFlag.ReplaceAllString(c.Command, "")
+		c.Advice = "the time budget is too short for one run, so raise it or resume without one"
+	}
 	c.HarnessErrors = s.reasons(func(r *Record) []string {
 		if r.Outcome != reports.HarnessError {
 			return nil

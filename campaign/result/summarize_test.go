@@ -373,7 +373,7 @@ func TestTheShortSummaryOfAPassNamesWhatWasNotTested(t *testing.T) {
 	if err := Summary(&b, "out", Summarize(about(1), []Record{passed}), false); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(b.String(), "\nnot tested power-loss\n") {
+	if !strings.Contains(b.String(), "\nnot tested power-loss, other kinds of fault\n") {
 		t.Errorf("the summary is:\n%s", &b)
 	}
 }

@@ -147,7 +147,12 @@ func (c Campaign) describeFinished() string {
 func (s *printout) addOverview() {
 	c := s.c
 	if c.Runs.Done < c.Planned() {
-		s.Block(reports.Always, c.describeFinished()+"\n")
+		finished := c.describeFinished()
+		if cutOff := c.harmlesslyCutOff(); cutOff > 0 { // then the list of these runs is not worth its lines
+			finished += fmt.Sprintf("; %s cut off, with no violation so far", format.Counted(cutOff, "run"))
+			c.Attempts = nil
+		}
+		s.Block(reports.Always, finished+"\n")
 	}
 	caveat := reports.Always
 	if c.Status == reports.Failed { // the cause matters more
@@ -155,8 +160,10 @@ func (s *printout) addOverview() {
 	}
 	var ran, warnings, assumes []string
 	var measured []figures.Figures
+	untested := c.Untested()
 	for _, scenario := range c.Scenarios {
 		ran = append(ran, scenario.describeRuns())
+		untested = scenario.Hazards.AddOtherFaults(untested)
 		warnings = append(warnings, scenario.Warnings.Lines()...)
 		assumes = append(assumes, scenario.Assumes...)
 		if f := scenario.ShownFigures(); f != nil {
@@ -169,7 +176,7 @@ func (s *printout) addOverview() {
 	}
 	s.List(reports.Wanted, "ran", 1, ran)
 	s.Prose(reports.Wanted, "tested", c.describeTested())
-	s.NotTested(c.Untested())
+	s.NotTested(untested)
 	warnings = slices.DeleteFunc(append(c.warningsAboutRuns(), warnings...), func(text string) bool { return text == "" })
 	s.List(caveat, "warning", 1, warnings)
 	s.Prose(caveat, "assumes", strings.Join(slices.Compact(slices.Sorted(slices.Values(assumes))), "; "))
@@ -245,6 +252,8 @@ func (s *printout) addCommands() {
 		next = c.HarnessErrors[0].Command
 	case len(c.Inconclusive) > 0:
 		next = c.Inconclusive[0].Command
+	case c.isTooSmallForGate():
+		next = c.WithSeeds(DefaultSeeds)
 	case c.Shard == nil:
 		next = "pestle gate " + format.QuotedPath(s.dir)
 	}

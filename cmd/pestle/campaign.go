@@ -178,6 +178,16 @@ func workerCommand() ([]string, error) {
 	return []string{binary, workerName}, nil
 }
 
+// describeWorlds says where a campaign's scenarios run, as in "in the simulator and in Docker".
+func describeWorlds(sources []fleet.Source) string {
+	var phrases []string
+	for _, s := range sources {
+		phrases = append(phrases, reports.DescribeWorld(s.World))
+	}
+	slices.Sort(phrases)
+	return strings.Join(slices.Compact(phrases), " and ")
+}
+
 // execute runs the campaign or, for `pestle merge`, evaluates the results copied from the
 // merged campaigns.
 func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []fleet.Source) (result.Campaign, error) {
@@ -190,7 +200,7 @@ func (f campaignFlags) execute(cmd *cobra.Command, args []string, sources []flee
 		shrinkFor = 0
 	}
 	show := newDisplay(cmd.ErrOrStderr())
-	header := fmt.Sprintf("%s: %s, writing to %s", strings.Join(args, " "), result.Range{From: f.from, Seeds: f.seeds}, f.out)
+	header := fmt.Sprintf("%s: %s %s, writing to %s", strings.Join(args, " "), result.Range{From: f.from, Seeds: f.seeds}, describeWorlds(sources), f.out)
 	if f.sweeps {
 		header = fmt.Sprintf("%s: learning the file operations, and trying a fault at each, writing to %s", strings.Join(args, " "), f.out)
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"pestle/campaign"
-	"pestle/campaign/gate"
+	"pestle/campaign/result"
 	"pestle/campaign/shrink"
 	"pestle/internal/format"
 	"pestle/internal/platform"
@@ -219,7 +219,7 @@ func reproduce(scenario string, seed uint64, f runFlags) string {
 
 // campaignAfterPass returns the command that gathers the evidence for a gate.
 func campaignAfterPass(scenario string, plan scenarios.Plan, f runFlags) string {
-	c := campaignFlags{from: 1, seeds: gate.DefaultSeeds, world: f.world, set: f.set, subject: f.subject}
+	c := campaignFlags{from: 1, seeds: result.DefaultSeeds, world: f.world, set: f.set, subject: f.subject}
 	if plan.Files != nil {
 		c.sweeps, c.seeds = true, allTrials
 	}
