@@ -158,8 +158,25 @@ func (p *process) freezeOnce(ctx context.Context, frozen bool) error {
 		return os.ErrProcessDone
 	case unseen == nil && seen.State.Paused == frozen:
 		return nil
+	case !isBusy(err) && p.endsSoon(ctx):
+		return os.ErrProcessDone
 	}
 	return fmt.Errorf("pause or resume %s: %w", p.name, err)
+}
+
+// endsSoon reports whether the container stops within a few seconds. The engine learns of an exit later than
+// its runtime, so it may still call a container running that the runtime has refused to pause.
+func (p *process) endsSoon(ctx context.Context) bool {
+	const within = 10 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	ended, failed := p.engine.api.ContainerWait(ctx, p.id, container.WaitConditionNotRunning)
+	select {
+	case <-ended:
+		return true
+	case <-failed:
+		return false
+	}
 }
 
 // standardOutput returns the standard output in the streams of a container or a program, and drops the rest.
