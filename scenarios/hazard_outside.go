@@ -10,7 +10,7 @@ import (
 
 // This file names the kinds of fault that "faults: hazards" never draws.
 
-// OtherFaults is the name of their omission.
+// OtherFaults is the name of the gap for the kinds of fault that a scenario leaves out.
 const OtherFaults = "other-faults"
 
 // family is a few words for some kinds of fault.
