@@ -74,7 +74,7 @@ func (f Figures) DescribeMessages() string {
 	lost := format.Number(f.Lost) + " lost"
 	switch {
 	case f.LostMore && f.Lost == 0:
-		lost = "an unknown number lost"
+		lost = "none proven lost"
 	case f.LostMore:
 		lost = "at least " + lost
 	}
