@@ -58,7 +58,7 @@ func suitsUnreadChannel(load scenarios.Workload) bool {
 func fitsUnreadChannel(plan scenarios.Plan) bool {
 	var messages, bytes int64
 	for _, p := range plan.Workload.Producers {
-		n := plan.ExpectedChaos() / max(p.Interval, 1)
+		n := plan.PlannedChaos() / max(p.Interval, 1)
 		messages += n
 		bytes += min(n, mostUnreadMessages) * int64(p.MinSize+p.MaxSize) / 2
 	}

@@ -2,6 +2,7 @@ package run
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"pestle/faults"
@@ -118,8 +119,8 @@ func (m *Machine) waiting() string {
 // awaited lists everything that has begun and has not finished.
 func (m *Machine) awaited() string {
 	var list []string
-	for _, a := range m.actions {
-		list = append(list, fmt.Sprintf("the %s fault on %s to end", a.fault.Kind, a.on.Name))
+	if len(m.actions) > 0 {
+		list = append(list, describeActions(m.actions)+" to end")
 	}
 	if o := m.operation; o != nil {
 		list = append(list, fmt.Sprintf("fault %d (%s) to finish", o.fault.Ref, o.fault.Kind))
@@ -164,6 +165,19 @@ func (m *Machine) awaited() string {
 		return "the next fault to find its target"
 	}
 	return strings.Join(list, ", and ")
+}
+
+// describeActions returns one phrase for at least one fault that is in force.
+func describeActions(actions []*action) string {
+	if len(actions) == 1 {
+		return fmt.Sprintf("the %s fault on %s", actions[0].fault.Kind, actions[0].on.Name)
+	}
+	var names []string
+	for _, a := range actions {
+		names = append(names, a.on.Name)
+	}
+	slices.Sort(names)
+	return "the faults on " + joinNames(slices.Compact(names))
 }
 
 // joinNames returns a phrase such as "broker-1, broker-2 and broker-3" for at least one name.

@@ -93,3 +93,11 @@ func TestProcessesThatAreAwaitedAlikeShareOnePhrase(t *testing.T) {
 		t.Errorf("the run waits for %q, want %q", got, want)
 	}
 }
+
+func TestSeveralAwaitedFaultsShareOnePhrase(t *testing.T) {
+	broker, consumer := &process{Name: "broker-1"}, &process{Name: "consumer-1"}
+	actions := []*action{{on: consumer}, {on: broker}, {on: broker}}
+	if got, want := describeActions(actions), "the faults on broker-1 and consumer-1"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

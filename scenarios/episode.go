@@ -248,11 +248,28 @@ func describeConditions(list []faults.Condition) string {
 
 // ExpectedChaos returns about how long the chaos phase lasts, in ns. The plan's clock stops during episodes.
 func (p Plan) ExpectedChaos() int64 {
+	const typicalWait = 2 * second // of a step that lasts until a condition holds
+	length := p.PlannedChaos()
+	for i, f := range p.Faults {
+		if p.beginsStep(i) && len(f.Until) > 0 {
+			length += min(f.For, typicalWait)
+		}
+	}
+	return length
+}
+
+// beginsStep reports whether the fault at an index is the first of a step that every run takes.
+func (p Plan) beginsStep(i int) bool {
+	f := p.Faults[i]
+	return f.IsStep() && !f.IfUnserved && (i == 0 || p.Faults[i-1].Anchor.At != f.Anchor.At)
+}
+
+// PlannedChaos is ExpectedChaos without the steps that last until a condition holds.
+func (p Plan) PlannedChaos() int64 {
 	length := p.Phases.Chaos
 	for i, f := range p.Faults {
-		isFirstOfStep := f.IsStep() && (i == 0 || p.Faults[i-1].Anchor.At != f.Anchor.At)
 		spec, _ := faults.Find(f.Kind)
-		if !isFirstOfStep || f.IfUnserved || !f.OnBroker() && spec.Class != faults.OfNetwork {
+		if !p.beginsStep(i) || !f.OnBroker() && spec.Class != faults.OfNetwork {
 			continue
 		}
 		if len(f.Until) == 0 {

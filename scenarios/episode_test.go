@@ -375,3 +375,12 @@ func TestSeedsAlternateBetweenAnIdleBrokerAndAFrozenConsumer(t *testing.T) {
 		}
 	}
 }
+
+func TestTheExpectedChaosIsNearThatOfRealRuns(t *testing.T) {
+	const shortest, longest = 100 * second, 170 * second // on two cores
+	for _, plan := range plansOf(t, "hazards", WorldDocker, 1, 4) {
+		if got := plan.ExpectedChaos(); got < shortest || got > longest {
+			t.Errorf("seed %d is expected to take %d s", plan.Seed, got/second)
+		}
+	}
+}
