@@ -160,7 +160,7 @@ func (s *Screen) List(need Need, label string, few int, texts []string) {
 		case s.isWhole:
 			return rest.String()
 		case lines > 0:
-			return labelled(label, fmt.Sprintf("The report has %d more.", len(texts)-few))
+			return labelled(label, fmt.Sprintf("%d more are not shown here.", len(texts)-few))
 		}
 		return ""
 	}})

@@ -48,7 +48,7 @@ func TestAScreenSaysWhatItLeavesOut(t *testing.T) {
 	s.Prose(Always, "hint", strings.Repeat("word ", 40))
 	s.Prose(IfRoom, "outage", "short")
 	text := s.Fit(4)
-	for _, want := range []string{"first", "The report has 2 more.", "power-loss and 14 more\n", "word …\n"} {
+	for _, want := range []string{"first", "2 more are not shown here.", "power-loss and 14 more\n", "word …\n"} {
 		if !strings.Contains(text, want) || strings.Contains(text, "outage") {
 			t.Errorf("want %q and no outage in:\n%s", want, text)
 		}

@@ -107,7 +107,7 @@ func TestTheSummaryCountsTheChecksThatItLeavesOut(t *testing.T) {
 	demanding := policy + "    faults: [{kind: pause}, {kind: stop}, {kind: reset}, {kind: cut}, {kind: power-loss}, {kind: wipe}]\n"
 	var b strings.Builder
 	must(t, SummaryWithReport(&b, decided(t, demanding, today, swarm(ofService)), "gate/gate.html"))
-	for _, want := range []string{"6 of ", "also       The report has 3 more.\n", "report     gate/gate.html\n"} {
+	for _, want := range []string{"6 of ", "also       3 more are not shown here.\n", "report     gate/gate.html\n"} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("the summary lacks %q:\n%s", want, &b)
 		}
