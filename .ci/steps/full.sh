@@ -389,7 +389,7 @@ check_redeploy() {
 		episodes: [{blow: redeploy}]
 		compose: {files: [compose.yaml]}
 	END
-	expect "$1" "$pestle" run "$dir/stack.yaml" --seed 1 --shrink 0 --out "$dir/run" | tee "$dir/said"
+	expect "$1" "$pestle" run "$dir/stack.yaml" --seed 1 --shrink 0 --verbose --out "$dir/run" | tee "$dir/said"
 	grep -q "$2" "$dir/said"
 }
 
