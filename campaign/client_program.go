@@ -27,7 +27,7 @@ func clientProgramOf(dir string, err error) (*reports.ClientProgram, error) {
 		err = found.Err
 	}
 	return &reports.ClientProgram{
-		Command: strings.Join(found.Commands, " and "), Version: strings.Join(found.Versions, " and "), Broken: found.Err != nil,
+		Command: strings.Join(found.Commands, "; "), Version: strings.Join(found.Versions, " and "), Broken: found.Err != nil,
 	}, err
 }
 

@@ -39,9 +39,9 @@ func declareNoDataLoss() declaration {
 	return declaration{
 		Entry: Entry{
 			Slug: NoDataLoss, Class: Safety,
-			Statement:  "on every channel, each acked message is delivered until it is finished, or is still stored; every up-to-date replica that is read has the unfinished ones; a channel gets all of an atomic batch or none of it",
+			Statement:  "on every channel, each acked message is delivered until it is finished, or is still stored for that channel; every up-to-date replica that is read has the unfinished ones; a channel gets all of an atomic batch or none of it",
 			Needs:      "the run must fully drain every channel, have a fault that took effect or an aborted transaction, and have an acked message in flight or stored during each kind of fault in the plan; a planned crash or power loss of a broker must meet a message that was acked before it, and that is delivered or read back after it",
-			Exemptions: "no fault justifies a lost message; a message may be missing only if an admin operation discarded it, if it expired under the topic's configured retention, or if its ephemeral channel had no consumer at the time; a replica may lack messages if a fault damaged or erased its broker's data",
+			Exemptions: "no fault justifies a lost message; a message may be missing only if an admin operation discarded it, if it expired under the topic's configured retention, or if its ephemeral channel had no consumer at the time; a channel may move past a message that the topic keeps only with at-most-once delivery or at a limit on deliveries; a replica may lack messages if a fault damaged or erased its broker's data",
 		},
 		causes: []Cause{
 			{NoDataLoss, causeMissingOnReadBack, "9fa31025", nil, "acked and consumed message missing when the topic was read back"},
@@ -88,7 +88,7 @@ func declareNoDataLoss() declaration {
 // A target that retains finished messages is read back after the drain. An acked message
 // missing there is lost to future readers, even if every channel consumed it. If the
 // read-back fails, the statistics alone cannot prove a loss, and the consumers alone cannot
-// rule one out.
+// rule one out. A message that is found there is still lost to a channel that has moved past it.
 //
 // A message that the topic's retention discarded is expired, not lost; see retention.go.
 //
@@ -174,6 +174,14 @@ func (p *noDataLoss) proven(s *stream) bool {
 		}
 	}
 	return s.ending.proven
+}
+
+// hasMovedPast reports whether channel s was seen empty although m was due, so that a copy in the topic's
+// log is of no use to it. At-most-once delivery and a limit on deliveries are meant to leave messages there.
+func (p *noDataLoss) hasMovedPast(m *message, s *stream) bool {
+	wasDue := p.run.dueOn(m, s) <= s.ending.reportedAt
+	mayLeave := p.run.cfg.AtMostOnce || p.run.mayHaveReachedLimit(m, s)
+	return p.proven(s) && wasDue && !mayLeave
 }
 
 // streamEnd explains why no more deliveries are expected on channel s, or returns "" if
@@ -361,8 +369,12 @@ func (p *noDataLoss) lost(s *stream, found *findings) (expired int64) {
 		case m.duplicates == m.acked && len(m.positions) == 0: // If another channel got it, the ack was right.
 			code, acked = CauseDuplicateAckLost, "acked as a duplicate"
 		}
-		found.add(Violation{ID: m.String(), Channel: s.channel, T: since, Code: code, Detail: fmt.Sprintf("%s, sent at %s and %s at %s, %s and was not found stored there; %s at %s",
-			m, p.run.at(m.firstAttempt()), acked, p.run.at(m.ackedAt), what, why, p.run.at(since))})
+		where := " and was not found stored there"
+		if m.foundInReadBack {
+			where = ", although the topic still holds it"
+		}
+		found.add(Violation{ID: m.String(), Channel: s.channel, T: since, Code: code, Detail: fmt.Sprintf("%s, sent at %s and %s at %s, %s%s; %s at %s",
+			m, p.run.at(m.firstAttempt()), acked, p.run.at(m.ackedAt), what, where, why, p.run.at(since))})
 	}
 	return expired
 }

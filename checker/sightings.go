@@ -99,8 +99,10 @@ func (c *Checker) recordReadBack(e *history.Event) {
 	} else if m != nil {
 		c.hazards.outages.readBack(m)
 		m.foundInReadBack = true
-		for i := range m.arrivals {
-			m.arrivals[i].stored = e.T
+		for _, s := range m.topic.streams {
+			if !c.loss.hasMovedPast(m, s) {
+				m.arrivals[s.slot].stored = e.T
+			}
 		}
 	}
 }
