@@ -30,6 +30,9 @@ omits:
   - name: torn-job
     reason: No kill or power loss meets a slow disk or a burst of messages, because a kill between a job's header and its body leaves a job of zeros in beanstalkd 1.12.
     episodes: [slow-disk, publishing]
+  - name: unreadable-binlog
+    reason: No restart meets failing reads, because beanstalkd 1.12 then starts without the jobs that it could not read.
+    episodes: [failing-reads]
 
 faults: hazards
 
