@@ -6,7 +6,8 @@ step build 'compile every package and the program'
 step_build() {
 	need_pestle
 	go version
-	with_less_gc go build ./...
+	# The pattern ./... leaves out the programs under testdata, some of which only the steps of full run.
+	with_less_gc go build ./... ./.ci/testdata/nats-operator ./client/testdata/service ./compose/testdata/standin
 	"$pestle" version
 }
 

@@ -29,7 +29,9 @@ func jwt(issuer, subject nkeys.KeyPair, claims string) string {
 }
 
 func main() {
-	operator, system, account, user := must(nkeys.CreateOperator()), must(nkeys.CreateAccount()), must(nkeys.CreateAccount()), must(nkeys.CreateUser())
+	const alg = nkeys.AlgEd25519
+	operator, user := must(nkeys.CreateOperator(alg)), must(nkeys.CreateUser(alg))
+	system, account := must(nkeys.CreateAccount(alg)), must(nkeys.CreateAccount(alg))
 	const unlimited = `"subs":-1,"data":-1,"payload":-1`
 	const limits = `"type":"account","limits":{"conn":-1,"imports":-1,"exports":-1,"wildcards":true,` + unlimited
 	for name, text := range map[string]string{
