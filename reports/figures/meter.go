@@ -275,7 +275,8 @@ func (m *Meter) fault(e *history.Event) {
 		}
 	}
 	for _, p := range m.producers {
-		if f == nil || p.suspect != nil && !concerns(e, p.name) {
+		isConcerned := concerns(e, p.name)
+		if f == nil || p.suspect != nil && !isConcerned {
 			continue
 		}
 		p.recovered = false
@@ -283,7 +284,10 @@ func (m *Meter) fault(e *history.Event) {
 		if e.Edge == history.EdgeEffective && !isMarked {
 			p.faultBegan(f)
 		}
-		p.suspect = f
+		if isConcerned && p.isBystander {
+			p.blame(f)
+		}
+		p.suspect, p.isBystander = f, !isConcerned
 	}
 }
 

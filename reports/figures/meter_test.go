@@ -108,6 +108,14 @@ func TestAnOutageIsNamedAfterTheFaultThatBeganIt(t *testing.T) {
 	}
 }
 
+func TestAnOutageIsNotNamedAfterAFaultOfAConsumerIfABrokerHadOne(t *testing.T) {
+	f, _ := warm.fault(1, "kill", "consumer-c-1", "", 990, 2000).fault(2, "pause", "broker-1", "", 1000, 5000).
+		send(1, 2, history.Ack, 1050, 7000).measure(3)
+	if f.Outage.Fault != 2 || f.Outage.Wait != 6010*ms {
+		t.Errorf("outage %+v, want 6.01 s after fault 2", f.Outage)
+	}
+}
+
 func TestLatency(t *testing.T) {
 	down := warm.fault(1, "kill", "broker-1", "", 1000, 5000)
 	for name, c := range map[string]struct {

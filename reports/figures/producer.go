@@ -66,12 +66,13 @@ type producer struct {
 	calmSince   int64   // see schedule; never until the first acknowledgement of its process
 	pausedUntil int64   // the end of the latest fault that froze it; never while that lasts
 
-	askedAt   int64 // the time from which it has wanted an acknowledgement, if asking
-	asking    bool
-	failed    bool // a try has failed since the latest acknowledgement
-	recovered bool // it has had an acknowledgement since a fault last began or ended
-	marks     []mark
-	suspect   *Fault // the fault that last began or ended, among those that concern it
+	askedAt     int64 // the time from which it has wanted an acknowledgement, if asking
+	asking      bool
+	failed      bool // a try has failed since the latest acknowledgement
+	recovered   bool // it has had an acknowledgement since a fault last began or ended
+	marks       []mark
+	suspect     *Fault // the fault that last began or ended, among those that concern it
+	isBystander bool   // no fault has concerned it yet, so the suspect is the run's first
 }
 
 // advance runs the clocks until now. Call it before any change of the producer's state.
@@ -170,6 +171,13 @@ func (p *producer) faultBegan(f *Fault) {
 	}
 	p.marks = append(p.marks, mark{fault: f, at: p.clocks})
 	p.suspect = f
+}
+
+// blame names the current wait after one fault.
+func (p *producer) blame(f *Fault) {
+	for i := range p.marks {
+		p.marks[i].fault = f
+	}
 }
 
 func (p *producer) isOverdue() bool { return p.failed || p.asking && p.now-p.askedAt > overdueAfter }
