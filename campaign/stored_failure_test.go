@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"pestle/internal/testsize"
 	"pestle/reports"
 	"pestle/scenarios"
 )
@@ -29,6 +30,7 @@ func passedRun(t *testing.T) (string, reports.VerdictFile) {
 }
 
 func TestAStoredFailureNeverBecomesAPass(t *testing.T) {
+	testsize.Large(t)
 	dir, verdict := passedRun(t)
 	if again, err := Check(dir); err != nil || again.Outcome != reports.Passed {
 		t.Fatalf("the check of a stored pass is %s: %v", again.Outcome, err)

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/tools/go/packages"
+
+	"pestle/internal/testsize"
 )
 
 // borrowedFields are the fields of Event to which notes give other meanings.
@@ -54,9 +56,7 @@ var plainUses = map[string]string{
 var noteCodecs = []string{"application_notes.go", "episodes.go", "line.go", "parser.go"}
 
 func TestStaticOnlyTypedNotesBorrowFields(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it compiles most of the module")
-	}
+	testsize.Large(t)
 	used := map[string][]string{}
 	for _, p := range loadUsersOfEvents(t) {
 		for _, file := range p.Syntax {

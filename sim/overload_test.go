@@ -95,7 +95,7 @@ func TestLargeSyncsDoNotMakeAGroupReadOnly(t *testing.T) {
 
 // A load below the capacity breaks no rule, whatever its shape, and a repeated run is identical.
 func TestLoadBelowTheCapacity(t *testing.T) {
-	for seed := uint64(1); seed <= testsize.Pick[uint64](2, 20); seed++ {
+	for seed := uint64(1); seed <= testsize.Pick[uint64](1, 20); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			p := overloaded(t, seed)
 			o := p.Simulation.Overload

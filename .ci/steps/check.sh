@@ -78,5 +78,5 @@ step static 'imports, links, words, generated pages, registries and planted patc
 step_static() {
 	need_go
 	packages_with '^func Test(Static|Generated)[A-Z]' '*_test.go' |
-		with_less_gc xargs go test -exec "$usual_gc" -count 1 -vet off -run '^Test(Static|Generated)[A-Z]'
+		PESTLE_TEST_LARGE=1 with_less_gc xargs go test -exec "$usual_gc" -count 1 -vet off -run '^Test(Static|Generated)[A-Z]'
 }

@@ -238,6 +238,7 @@ func TestMoveDuringRead(t *testing.T) {
 
 // A moved message is not read from its new position before it has been written there.
 func TestReadDuringMove(t *testing.T) {
+	testsize.Large(t)
 	for stop := 0; ; stop++ {
 		r := newRig(t, step.Config{FileSize: 4 << 10})
 		r.readsFirst = true

@@ -101,6 +101,7 @@ func TestOverloadAtEveryNodeLeavesFewOutcomesUnknown(t *testing.T) {
 
 // The window of a link and that of the log must not hold each other down.
 func TestDistantNodesUseTheirLinks(t *testing.T) {
+	testsize.Large(t)
 	const capacity, size = 8 << 20, 64 << 10
 	for _, delay := range []int64{25, 100} {
 		for after := range uint64(2) {

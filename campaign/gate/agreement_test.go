@@ -19,6 +19,7 @@ import (
 	"pestle/campaign/result"
 	"pestle/campaign/stored"
 	"pestle/checker"
+	"pestle/internal/testsize"
 	"pestle/reports"
 )
 
@@ -89,7 +90,7 @@ func (x truth) drawHazards(random *rand.Rand, r *result.Record) {
 }
 
 func TestEveryFormatGivesTheSameStatus(t *testing.T) {
-	for seed := range uint64(25) {
+	for seed := range testsize.Pick[uint64](5, 25) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			x := drawTruth(rand.New(rand.NewPCG(seed, 0)))
 			c, records := summarized(x.records)

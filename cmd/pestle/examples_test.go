@@ -25,6 +25,9 @@ var (
 	leavesFolder = regexp.MustCompile(`--world|targets/|[ =]/`)
 )
 
+// simulates matches the commands that take seconds of CPU time for each seed.
+var simulates = regexp.MustCompile(`^pestle (run|campaign) `)
+
 // selfContained returns the lines of a command's examples that do not say what they need.
 func selfContained(examples string) (lines []string) {
 	for line := range strings.Lines(examples) {
@@ -68,6 +71,9 @@ func TestExamplesWorkInAnEmptyFolder(t *testing.T) {
 			continue
 		}
 		t.Run(cmd.CommandPath(), func(t *testing.T) {
+			if slices.ContainsFunc(lines, simulates.MatchString) {
+				testsize.Large(t)
+			}
 			t.Parallel()
 			sessionLength := len(lines)
 			if slices.Contains(showsAlternatives, cmd.CommandPath()) {

@@ -20,6 +20,7 @@ const source = "../../.."
 
 // Every bug is fully described, and its patch applies to the broker and compiles.
 func TestStaticEachBugCanBeBuilt(t *testing.T) {
+	testsize.Large(t)
 	list, err := All()
 	if err != nil {
 		t.Fatal(err)

@@ -184,7 +184,7 @@ func TestTransactionReportsItsReads(t *testing.T) {
 
 // Each message needs a transaction of its own, so the copier aborts one, and is then restarted.
 func TestCopierCopiesEachMessageOnce(t *testing.T) {
-	testsize.Slow(t)
+	testsize.Large(t)
 	t.Parallel()
 	_, nodes := fake(t, kfake.SeedTopics(1, "copies"))
 	s := withSettings("transactions", "yes")
