@@ -92,7 +92,7 @@ func requiredHazards(p Plan, world string) (names []string) {
 
 func TestAnyFourSeedsOfAGeneralScenarioPlanEveryHazard(t *testing.T) {
 	testsize.Large(t)
-	seeds := uint64(testsize.Pick(8, 200))
+	seeds := uint64(testsize.Choose(40, 200))
 	for _, name := range []string{"kafka", "kafka-alone", "nats", "nats-alone", "rabbitmq", "rabbitmq-classic", "redis", "nsq", "activemq"} {
 		for _, world := range []string{WorldProcess, WorldDocker} {
 			var settings []string
