@@ -107,6 +107,7 @@ func Config(plan scenarios.Plan, world string) checker.Config {
 		c.Available = promises.Available && load.Client == "" // third-party clients have long timeouts for a hung broker
 		c.AtomicBatches, c.UniquePositions = promises.AtomicBatches, promises.UniquePositions
 		c.RevivesConsumers = promises.RevivesConsumers
+		c.CommitsFirst = load.AtMostOnce && (promises.CommitsFirst || plan.HasClientProgram())
 		maps.Copy(c.Unpromised, promises.Not)
 		c.ReplicatedCounts = promises.ReplicatesCounts && load.Client == "" && !plan.HasClientProgram()
 		if c.ReplicatedCounts {

@@ -75,3 +75,22 @@ func TestIdleMemoryAllowsForOneLogInEachGroup(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAConsumerThatCommitsFirstMaySkipAMessage(t *testing.T) {
+	for _, c := range []struct {
+		kind, delivery string
+		want           bool
+	}{{"kafka", "at-most-once", true}, {"kafka", "at-least-once", false}, {"nats", "at-most-once", false}, {"redis", "at-most-once", false}} {
+		s, err := scenarios.Parse("orders.yaml", []byte("name: orders\nfaults: []\n"), []string{"target.kind=" + c.kind, "workload.delivery=" + c.delivery})
+		if err != nil {
+			t.Fatal(err)
+		}
+		plan, err := scenarios.Expand(s.In(WorldProcess), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := Config(plan, WorldProcess).CommitsFirst; got != c.want {
+			t.Errorf("%s with %s: CommitsFirst is %t", c.kind, c.delivery, got)
+		}
+	}
+}

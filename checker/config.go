@@ -101,6 +101,9 @@ type Config struct {
 	// OptionalKeys says that the producers may ignore the keys, so that a key may be in several partitions.
 	OptionalKeys bool
 
+	// CommitsFirst says that a consumer may commit a message before it gets it, for at-most-once delivery.
+	CommitsFirst bool
+
 	// HiddenRetries says that a client library may repeat a send by itself. A send that is acked
 	// as a duplicate may then have stored a copy.
 	HiddenRetries bool

@@ -38,23 +38,23 @@ func TestAMessageInTheLogIsLostToAChannelThatMovedPastIt(t *testing.T) {
 	skipped := []string{"- 1113 s1 consume p2-5 @9"}
 	unfinished := []string{"- 612 s1 finish p1-2 @3", "+ 612 s1 forgot p1-2 @3"}
 	for name, c := range map[string]struct {
-		edits      []string
-		atMostOnce bool
-		limit      int
-		code       string
+		edits        []string
+		commitsFirst bool
+		limit        int
+		code         string
 	}{
 		"all were finished":            {},
 		"never consumed":               {edits: skipped, code: causeAckedMessageLost},
 		"never finished":               {edits: unfinished, code: causeRequeuedMessageLost},
 		"the channel has a backlog":    {edits: append([]string{"- 8501 h drained shared", "+ 8501 h backlog shared text=1"}, skipped...)},
-		"a consumer still has it":      {edits: []string{"+ 8150 s1 forgot p1-8 @13"}},
+		"its lease has not ended":      {edits: []string{"+ 8150 s1 forgot p1-8 @13"}, code: causeRequeuedMessageLost},
 		"it had its last delivery":     {edits: unfinished, limit: 1},
 		"it had a delivery to come":    {edits: unfinished, limit: 100, code: causeRequeuedMessageLost},
-		"the commit has to come first": {edits: skipped, atMostOnce: true},
+		"the commit has to come first": {edits: skipped, commitsFirst: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := testConfig()
-			cfg.AtMostOnce = c.atMostOnce
+			cfg.CommitsFirst = c.commitsFirst
 			events := clean.edit(t, append([]string{"+ 2 h tick"}, c.edits...)...).events(t)
 			if c.limit > 0 {
 				events[2].What, events[2].Topic, events[2].Attempts = history.NoteDeliveryLimit, testTopic, c.limit

@@ -41,7 +41,7 @@ func declareNoDataLoss() declaration {
 			Slug: NoDataLoss, Class: Safety,
 			Statement:  "on every channel, each acked message is delivered until it is finished, or is still stored for that channel; every up-to-date replica that is read has the unfinished ones; a channel gets all of an atomic batch or none of it",
 			Needs:      "the run must fully drain every channel, have a fault that took effect or an aborted transaction, and have an acked message in flight or stored during each kind of fault in the plan; a planned crash or power loss of a broker must meet a message that was acked before it, and that is delivered or read back after it",
-			Exemptions: "no fault justifies a lost message; a message may be missing only if an admin operation discarded it, if it expired under the topic's configured retention, or if its ephemeral channel had no consumer at the time; a channel may move past a message that the topic keeps only with at-most-once delivery or at a limit on deliveries; a replica may lack messages if a fault damaged or erased its broker's data",
+			Exemptions: "no fault justifies a lost message; a message may be missing only if an admin operation discarded it, if it expired under the topic's configured retention, or if its ephemeral channel had no consumer at the time; a channel may move past a message that the topic keeps only if its consumers commit first, for at-most-once delivery, or at a limit on deliveries; a replica may lack messages if a fault damaged or erased its broker's data",
 		},
 		causes: []Cause{
 			{NoDataLoss, causeMissingOnReadBack, "9fa31025", nil, "acked and consumed message missing when the topic was read back"},
@@ -176,12 +176,13 @@ func (p *noDataLoss) proven(s *stream) bool {
 	return s.ending.proven
 }
 
-// hasMovedPast reports whether channel s was seen empty although m was due, so that a copy in the topic's
-// log is of no use to it. At-most-once delivery and a limit on deliveries are meant to leave messages there.
+// hasMovedPast reports whether channel s was seen empty although m was not deferred, so that a copy in the
+// topic's log is of no use to it. A lease is no excuse, because a backlog includes the messages in flight.
+// A commit before the delivery and a limit on deliveries are meant to leave messages in the log.
 func (p *noDataLoss) hasMovedPast(m *message, s *stream) bool {
-	wasDue := p.run.dueOn(m, s) <= s.ending.reportedAt
-	mayLeave := p.run.cfg.AtMostOnce || p.run.mayHaveReachedLimit(m, s)
-	return p.proven(s) && wasDue && !mayLeave
+	wasDeferred := deferredUntil(m, s) > s.ending.reportedAt
+	mayLeave := p.run.cfg.CommitsFirst || p.run.mayHaveReachedLimit(m, s)
+	return p.proven(s) && !wasDeferred && !mayLeave
 }
 
 // streamEnd explains why no more deliveries are expected on channel s, or returns "" if
@@ -391,13 +392,24 @@ func (p *noDataLoss) hasLost(s *stream) bool {
 
 // dueOn returns the latest time at which m becomes ready for delivery or redelivery on s.
 func (r *run) dueOn(m *message, s *stream) int64 {
-	due := m.ackedLast + m.deferral
+	due := deferredUntil(m, s)
 	for i := range m.deliveries {
 		if d := &m.deliveries[i]; d.stream == s.index {
-			due = max(due, d.due, max(d.deliveredAt, d.leased)+r.lease())
+			due = max(due, max(d.deliveredAt, d.leased)+r.lease())
 		}
 	}
 	return due
+}
+
+// deferredUntil returns the end of the delays that m's producer and the consumers of s have asked for.
+func deferredUntil(m *message, s *stream) int64 {
+	until := m.ackedLast + m.deferral
+	for i := range m.deliveries {
+		if d := &m.deliveries[i]; d.stream == s.index {
+			until = max(until, d.due)
+		}
+	}
+	return until
 }
 
 // countNotDue returns how many of the messages were not yet due on s at time t.

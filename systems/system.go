@@ -225,6 +225,9 @@ type Promises struct {
 	// RevivesConsumers says that the cluster may offer messages to the dead consumers of a node that
 	// rejoins it. Those messages arrive later and out of order, marked as repeats.
 	RevivesConsumers bool
+	// CommitsFirst says that, with at-most-once delivery, Pestle's consumers commit a message before they
+	// process it. A fault between the two then leaves the message unprocessed.
+	CommitsFirst bool
 	// ReplicatesCounts says that a majority stores each delivery's count before the delivery, so the count rises
 	// through a failover. attempts-truthful then checks that, although Not lists it.
 	ReplicatesCounts bool

@@ -64,6 +64,7 @@ func (s *System) Promises() systems.Promises {
 		checker.FlowControl:      "Kafka consumers fetch messages, so the broker enforces no in-flight limit",
 		checker.Refusals:         "Kafka rejects writes when too few replicas are in sync, which a slow machine can cause without any fault",
 	}}
+	promises.CommitsFirst = true
 	if s.Settings["group_protocol"] == shareProtocol {
 		promises.Order = checker.OrderNone
 		promises.Not[checker.AttemptsTruthful] = "a share group's delivery count is approximate"
