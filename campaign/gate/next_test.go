@@ -160,3 +160,17 @@ func TestASummaryHasAStepOnceWhateverTheOrderOfItsFlags(t *testing.T) {
 		t.Errorf("the summary is:\n%s", &b)
 	}
 }
+
+func TestASummaryHasNoStepThatAddsToTheWrongSubject(t *testing.T) {
+	d := Decision{Status: reports.Failed, Results: []Result{
+		{Status: reports.Failed, Rule: ruleSubject, Next: "run the campaign in a new directory, with --subject v2"},
+		{Status: reports.Inconclusive, Next: "pestle campaign a --subject v1", Accept: "accept: [power-loss]"},
+	}}
+	var b strings.Builder
+	if err := Summary(&b, d); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(b.String(), "--subject v2") || strings.Contains(b.String(), "--subject v1") {
+		t.Errorf("the summary is:\n%s", &b)
+	}
+}

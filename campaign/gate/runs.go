@@ -71,10 +71,11 @@ func (p part) sharesSeeds(o part) bool {
 	return slices.ContainsFunc(o.in.records, func(r result.Record) bool { return ran[r.Seed] && o.includes(r) })
 }
 
-// runKey is equal for two runs if one repeats or copies the other.
+// runKey is equal for two runs if one repeats or copies the other. A run under another label is evidence for
+// another subject, and so repeats nothing.
 func (p part) runKey(r result.Record) string {
 	if worlds.Repeats(p.World) {
-		return fmt.Sprintln(p.World, r.Seed, cmp.Or(r.TraceHash, r.PlanHash, r.Scenario), r.Version)
+		return fmt.Sprintln(p.World, r.Seed, cmp.Or(r.TraceHash, r.PlanHash, r.Scenario), r.Version, p.tested().Label)
 	}
 	return fmt.Sprintln(r.Scenario, r.Seed, r.PlanHash, r.At, r.Worked)
 }

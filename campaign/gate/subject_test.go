@@ -170,3 +170,15 @@ func TestAnEditedScenarioBlocksTheGateIfItsPlansDiffer(t *testing.T) {
 	t.Chdir(t.TempDir())
 	want(0, "cannot tell whether the subject has changed")
 }
+
+func TestARunUnderAnotherLabelIsNoRepeat(t *testing.T) {
+	unlabelled := natsCampaign(1, func(s *subject.Subject, _ []result.Record) { s.Label = "" })
+	unlabelled.Dir, unlabelled.Settings = "unlabelled", []string{"target.nodes=3"}
+	p, err := Parse("gate.yaml", []byte("targets: [{kind: nats, seeds: 4, properties: [no-data-loss]}]"))
+	must(t, err)
+	for _, r := range Decide(p, []Campaign{unlabelled, natsCampaign(1, nil)}, today).Results {
+		if strings.Contains(r.Text, "repeated run") {
+			t.Errorf("%s: %s", r.Subject, r.Text)
+		}
+	}
+}

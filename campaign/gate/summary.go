@@ -108,7 +108,8 @@ func addTested(s *reports.Screen, d Decision) {
 	s.Prose(caveat, "assumes", d.assumes())
 }
 
-// addSteps adds what to do about the most severe check. Without a violation, it adds the other steps too.
+// addSteps adds what to do about the most severe check. It adds the other steps too, unless they would be in
+// vain: after a violation, or for campaigns of the wrong subject.
 func addSteps(s *reports.Screen, open []Result) {
 	worst := open[0]
 	s.Verbatim(reports.Wanted, "timeline", worst.Report)
@@ -118,7 +119,8 @@ func addSteps(s *reports.Screen, open []Result) {
 	}
 	s.Verbatim(reports.Always, "next", worst.Next)
 	s.Verbatim(reports.Wanted, "or", worst.acceptance())
-	if worst.Property != "" {
+	isWrongSubject := worst.Rule == ruleSubject && worst.Status == reports.Failed
+	if worst.Property != "" || isWrongSubject {
 		return
 	}
 	steps := []string{sortedWords(worst.Next)}
