@@ -77,15 +77,18 @@ func countLines(text string) int { return strings.Count(text, "\n") }
 
 // Block adds lines that are laid out already. The text may be "".
 func (s *Screen) Block(need Need, text string) {
-	if text == "" {
-		return
+	if text != "" {
+		s.entries = append(s.entries, block(need, text))
 	}
-	s.entries = append(s.entries, entry{need, func(lines int) string {
+}
+
+func block(need Need, text string) entry {
+	return entry{need, func(lines int) string {
 		if need != Always && countLines(text) > lines {
 			return ""
 		}
 		return firstLines(text, lines)
-	}})
+	}}
 }
 
 // firstLines shortens a text to a number of lines, and marks where it has cut.
@@ -140,13 +143,19 @@ func (s *Screen) Verbatim(need Need, label, text string) {
 	}
 }
 
-// List adds texts that have the same label. Fit shows the first few, and counts the others.
+// List adds texts that have the same label. Fit shows the first few, as far as it has room, and counts the others.
 func (s *Screen) List(need Need, label string, few int, texts []string) {
 	if len(texts) <= few+1 {
 		few = len(texts)
 	}
-	for _, text := range texts[:few] {
-		s.Prose(need, label, text)
+	isShown := make([]bool, few)
+	for i, text := range texts[:few] {
+		one := block(need, labelled(label, text))
+		s.entries = append(s.entries, entry{need, func(lines int) string {
+			shown := one.render(lines)
+			isShown[i] = shown != ""
+			return shown
+		}})
 	}
 	if few == len(texts) {
 		return
@@ -156,13 +165,21 @@ func (s *Screen) List(need Need, label string, few int, texts []string) {
 		rest.WriteString(labelled(label, text))
 	}
 	s.entries = append(s.entries, entry{need, func(lines int) string {
+		hidden := len(texts)
+		for _, shown := range isShown {
+			if shown {
+				hidden--
+			}
+		}
 		switch {
 		case s.isWhole:
 			return rest.String()
-		case lines > 0:
-			return labelled(label, fmt.Sprintf("%d more are not shown here.", len(texts)-few))
+		case lines == 0:
+			return ""
+		case hidden == len(texts):
+			return labelled(label, fmt.Sprintf("%d entries are not shown here.", hidden))
 		}
-		return ""
+		return labelled(label, fmt.Sprintf("%d more are not shown here.", hidden))
 	}})
 }
 

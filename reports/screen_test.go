@@ -57,3 +57,17 @@ func TestAScreenSaysWhatItLeavesOut(t *testing.T) {
 		t.Errorf("something is left out of:\n%s", whole)
 	}
 }
+
+func TestAListCountsTheEntriesForWhichThereWasNoRoom(t *testing.T) {
+	long := strings.Repeat("word ", 40)
+	for want, texts := range map[string][]string{
+		"4 entries are not shown": {long, long, "third", "fourth"},
+		"3 more are not shown":    {long, "second", "third", "fourth"},
+	} {
+		var s Screen
+		s.List(Useful, "ran", 2, texts)
+		if text := s.Fit(2); !strings.Contains(text, want) {
+			t.Errorf("want %q in:\n%s", want, text)
+		}
+	}
+}

@@ -114,7 +114,7 @@ func (s *summary) addHeadline() {
 	case s.outcome == Failed:
 		sentence = s.describeFailure()
 	case s.outcome == Inconclusive && s.run.Partial:
-		sentence = "The run was interrupted before it had found a violation."
+		sentence = "The run ended early, and had found no violation until then."
 	case s.outcome == Inconclusive:
 		sentence = inconclusiveHeadline + "."
 	case s.run.hasSetupError():

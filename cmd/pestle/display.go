@@ -162,7 +162,7 @@ func (d *display) progress(p driver.Progress) {
 func briefProgress(p driver.Progress) string {
 	text := fmt.Sprintf("%s phase, %.0f s elapsed", p.Phase, p.Elapsed.Seconds())
 	if p.Planned > 0 {
-		text += fmt.Sprintf(", faults %d/%d", p.Faults, max(p.Faults, p.Planned))
+		text += fmt.Sprintf(", %d of %d planned faults", p.Faults, max(p.Faults, p.Planned))
 	}
 	p.Episode = cmp.Or(p.Episode, p.Activity)
 	return strings.TrimSuffix(text+"; "+waitingFor(p), "; ")

@@ -125,11 +125,11 @@ func TestALogGetsAViolationAtOnceAndProgressEachMinute(t *testing.T) {
 		}
 		show.progress(p)
 	}
-	const want = `chaos phase, 10 s elapsed, faults 2/9; between two faults
-chaos phase, 60 s elapsed, faults 2/9; between two faults
+	const want = `chaos phase, 10 s elapsed, 2 of 9 planned faults; between two faults
+chaos phase, 60 s elapsed, 2 of 9 planned faults; between two faults
 found      comes-back: broker-1 crashed
            The run goes on. Ctrl-C ends it, and writes the report.
-chaos phase, 120 s elapsed, faults 2/9; FAILS comes-back; between two faults
+chaos phase, 120 s elapsed, 2 of 9 planned faults; FAILS comes-back; between two faults
 `
 	if out.String() != want {
 		t.Errorf("got\n%swant\n%s", &out, want)
